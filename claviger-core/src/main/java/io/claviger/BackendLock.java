@@ -126,7 +126,7 @@ final class BackendLock implements DistributedSemaphore {
 
     private static Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
         try {
-            return asked.get();
+            return Callbacks.get(asked);
         } catch (InterruptedException interrupted) {
             if (!asked.cancel(true)) {
                 asked.thenAccept(lease -> lease.ifPresent(Lease::closeUnused));

@@ -1,7 +1,6 @@
 package io.claviger.client;
 
 import io.claviger.Capability;
-import io.claviger.ClavigerException;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.Lease;
@@ -14,6 +13,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.AcquireRequest;
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.HandOffText;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
@@ -63,13 +63,10 @@ final class RemoteBackend implements LockBackend {
     static RemoteBackend connect(RemoteConfig config) {
         RemoteBackend backend = new RemoteBackend(config, SystemTime.INSTANCE, new SocketConnector(config));
         try {
-            backend.open().join();
+            Callbacks.join(backend.open());
             return backend;
-        } catch (CompletionException failed) {
+        } catch (RuntimeException failed) {
             backend.close();
-            if (failed.getCause() instanceof ClavigerException known) {
-                throw known;
-            }
             throw failed;
         }
     }
@@ -153,7 +150,7 @@ final class RemoteBackend implements LockBackend {
         }
         try {
             // Waits even in an interrupted thread. Otherwise the end of the session might never be sent.
-            ended.orTimeout(CLOSE_NANOS, TimeUnit.NANOSECONDS).join();
+            Callbacks.join(ended.orTimeout(CLOSE_NANOS, TimeUnit.NANOSECONDS));
         } catch (CompletionException unconfirmed) {
             // Without a confirmation, the session expires at the server.
             return;

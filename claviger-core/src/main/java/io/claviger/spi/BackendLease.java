@@ -281,7 +281,7 @@ public final class BackendLease implements Lease {
         CompletableFuture<Void> released = startRelease(unused);
         if (!grant.isOnLoop()) {
             // Closing a lease does not report that it was lost before or that the release is unconfirmed.
-            released.exceptionally(quiet -> null).join();
+            Callbacks.join(released.exceptionally(quiet -> null));
         }
     }
 

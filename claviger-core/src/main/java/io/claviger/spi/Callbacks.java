@@ -3,8 +3,11 @@ package io.claviger.spi;
 import io.claviger.ClavigerException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -84,7 +87,30 @@ public final class Callbacks {
             return future.join();
         } catch (CompletionException failed) {
             throw thrown(failed);
+        } catch (RejectedExecutionException poolIsFull) {
+            completion(future).acquireUninterruptibly();
+            return join(future);
         }
+    }
+
+    /** Waits like {@link CompletableFuture#get()}, even in a {@code ForkJoinPool} that cannot start another thread. */
+    public static <T> T get(CompletableFuture<T> future) throws InterruptedException, ExecutionException {
+        try {
+            return future.get();
+        } catch (RejectedExecutionException poolIsFull) {
+            completion(future).acquire();
+            return future.get();
+        }
+    }
+
+    /**
+     * Returns a semaphore that gets a permit when the future is done. A full {@code ForkJoinPool} forbids its threads to
+     * wait for a future, but not for a semaphore. If a caller stopped waiting, its grant would never be released.
+     */
+    private static Semaphore completion(CompletableFuture<?> future) {
+        Semaphore done = new Semaphore(0);
+        future.whenComplete((value, failure) -> done.release());
+        return done;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.claviger.ldlm;
 
+import io.claviger.spi.Callbacks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ final class Waiting {
     /** Waits for a lock. An interrupt cancels the request. */
     static <L extends LdlmLock> L interruptibly(CompletableFuture<L> asked) throws InterruptedException {
         try {
-            return asked.get();
+            return Callbacks.get(asked);
         } catch (InterruptedException interrupted) {
             if (!asked.cancel(true)) {
                 asked.thenAccept(LdlmLock::abandon);
@@ -32,7 +33,7 @@ final class Waiting {
      */
     static <T> T seenThrough(CompletableFuture<T> sent) {
         try {
-            return sent.get();
+            return Callbacks.get(sent);
         } catch (InterruptedException interrupted) {
             return seenThroughInterrupted(sent);
         } catch (ExecutionException failed) {
