@@ -334,15 +334,9 @@ final class RemoteRequest implements ClaimHandle {
             tooLate = true;
             withdrawing = true;
         }
-        boolean neverSent = takeBack();
-        if (neverSent && session.isReady() && !request.isTry()) {
-            // The request was queued behind others, and the server is well.
-            giveUp(() -> outcome.complete(Optional.empty()));
-            return;
-        }
-        if (neverSent) {
-            fail(new UnavailableException("'" + request.name() + "' was not asked for: no server could be reached: "
-                    + session.reconnection().trouble()));
+        // With a connection, even an unsent request stays queued: only the server can say that the lock is taken.
+        if ((request.isTry() || !session.isReady()) && takeBack()) {
+            failUnsent("no server could be reached: " + session.reconnection().trouble());
             return;
         }
         setTimer(this::withdrawalOverdue, WITHDRAWAL_NANOS);
@@ -378,7 +372,15 @@ final class RemoteRequest implements ClaimHandle {
         });
     }
 
+    private void failUnsent(String why) {
+        fail(new UnavailableException("'" + request.name() + "' was not asked for: " + why));
+    }
+
     private void withdrawalOverdue() {
+        if (takeBack()) {
+            failUnsent("the server has not answered earlier requests");
+            return;
+        }
         fail(new IndeterminateException("'" + request.name()
                 + "' was perhaps granted for a moment: the server did not confirm the end of the wait within 1 s. "
                 + "What it granted ends by itself"));

@@ -241,6 +241,40 @@ class LostContactTest extends VirtualFixture {
     }
 
     @Test
+    void L5_aSilentServerIsNotMistakenForATakenLock() {
+        take(a, "x").release();
+        a.lose(true, true);
+        CompletableFuture<Optional<Lease>> sent = a.locks.lock("x").acquireAsync(Duration.ofSeconds(1));
+        network.settle();
+        CompletableFuture<Optional<Lease>> unsent = a.locks.lock("y").acquireAsync(Duration.ofSeconds(1));
+        passSeconds(2.5);
+        assertThat(failure(sent)).isInstanceOf(IndeterminateException.class);
+        assertThat(failure(unsent)).isInstanceOf(UnavailableException.class).hasMessageContaining("not asked for");
+        a.lose(false, false);
+        a.cut();
+        passSeconds(2);
+        assertFree(b, "x");
+        assertFree(b, "y");
+    }
+
+    @Test
+    void aLazyClientOpensWithoutAServer_andItsCallsWaitForOne() {
+        VirtualClient c = network.unopened(RemoteConfig.parse("claviger://server?lazy=true").toBuilder());
+        c.refuse(true);
+        assertThat(c.backend.open()).isCompleted();
+        CompletableFuture<Lease> tooEarly = queue(c, "x");
+        pass(CONNECT_TIMEOUT.plusSeconds(2));
+        assertThat(failure(tooEarly)).isInstanceOf(UnavailableException.class).hasMessageContaining("refuses");
+
+        CompletableFuture<Lease> inTime = queue(c, "x");
+        passSeconds(2);
+        c.refuse(false);
+        passSeconds(2);
+        granted(inTime).release();
+        c.locks.close();
+    }
+
+    @Test
     void S7_aSilentConnectionIsReplacedBeforeTheSessionEnds() {
         Lease lease = take(a, "x");
         a.lose(true, true);
