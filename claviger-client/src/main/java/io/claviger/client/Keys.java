@@ -3,6 +3,8 @@ package io.claviger.client;
 import io.claviger.engine.OwnerKey;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Creates owner keys: 128 bits of strong randomness each, because a client that guesses a key could release the grant. The random bytes are
@@ -11,18 +13,26 @@ import java.security.SecureRandom;
 final class Keys {
     private static final int BLOCK_BYTES = 4_096;
     private static final SecureRandom RANDOM = new SecureRandom();
-    private static final ThreadLocal<ByteBuffer> BLOCK =
-            ThreadLocal.withInitial(() -> ByteBuffer.allocate(BLOCK_BYTES).limit(0));
+
+    /** Shared by all threads, because a virtual thread often needs only one key. */
+    private static final Queue<OwnerKey> UNUSED = new ConcurrentLinkedQueue<>();
 
     private Keys() {}
 
     static OwnerKey next() {
-        ByteBuffer block = BLOCK.get();
-        if (!block.hasRemaining()) {
-            byte[] bytes = new byte[BLOCK_BYTES];
-            RANDOM.nextBytes(bytes);
-            block.clear().put(bytes).flip();
+        OwnerKey key = UNUSED.poll();
+        while (key == null) {
+            drawBlock();
+            key = UNUSED.poll();
         }
-        return new OwnerKey(block.getLong(), block.getLong());
+        return key;
+    }
+
+    private static void drawBlock() {
+        ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
+        RANDOM.nextBytes(block.array());
+        while (block.hasRemaining()) {
+            UNUSED.add(new OwnerKey(block.getLong(), block.getLong()));
+        }
     }
 }
