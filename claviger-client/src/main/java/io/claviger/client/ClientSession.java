@@ -224,13 +224,9 @@ final class ClientSession {
 
     // ------------------------------------------------------------------------------------------ receiving, on the loop
 
-    private static boolean isNotice(Response response) {
-        return response instanceof Response.Told told && told.sequence() == 0;
-    }
-
     /** Returns whether a request that had to wait was granted. */
     private static boolean isLateGrant(Response response) {
-        return isNotice(response) && ((Response.Told) response).event() instanceof Event.Granted;
+        return response instanceof Response.Told told && told.sequence() == 0 && told.event() instanceof Event.Granted;
     }
 
     private static boolean isHeartbeat(Response response) {
@@ -257,8 +253,9 @@ final class ClientSession {
                 return;
             }
             // The new holder of a lock goes first, because other threads may wait for it. But a loss counts before a
-            // later grant.
-            boolean grantsFirst = frame.responses().stream().allMatch(each -> !isNotice(each) || isLateGrant(each));
+            // later grant, and other responses without a number may report a loss.
+            boolean grantsFirst =
+                    frame.responses().stream().allMatch(each -> each.sequence() != 0 || isLateGrant(each));
             if (grantsFirst) {
                 deliver(frame, before, ClientSession::isLateGrant);
             }
