@@ -54,4 +54,30 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <!-- Shares two classes of the server's tests. A test jar would be missing with -Dmaven.test.skip. -->
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/test/java</root>
+                <root>${project.basedir}/../claviger-server/src/test/java</root>
+              </compileSourceRoots>
+              <testIncludes>
+                <include>io/claviger/client/*.java</include>
+                <include>io/claviger/server/LateAnswers.java</include>
+                <include>io/claviger/server/LateSequencer.java</include>
+              </testIncludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

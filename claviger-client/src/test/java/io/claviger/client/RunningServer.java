@@ -7,13 +7,14 @@ import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.server.ClavigerServer;
+import io.claviger.server.LateAnswers;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
 import io.claviger.server.security.Security;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /** A real server on a free port, with methods for administrators. */
 final class RunningServer implements AutoCloseable {
@@ -34,15 +35,11 @@ final class RunningServer implements AutoCloseable {
      * @param administrator how an administrator connects to it
      */
     RunningServer(Security security, RemoteConfig.Builder administrator) {
-        try {
-            server = ClavigerServer.start(ServerConfig.builder()
-                    .textPort(0)
-                    .grpcPort(ServerConfig.OFF)
-                    .security(security)
-                    .build());
-        } catch (ServerStartException failed) {
-            throw new IllegalStateException(failed);
-        }
+        server = LateAnswers.start(ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(ServerConfig.OFF)
+                .security(security)
+                .build());
         this.administrator = administrator.servers(List.of(address(socket()))).build();
     }
 
@@ -63,15 +60,24 @@ final class RunningServer implements AutoCloseable {
 
     /** Waits until there are no holders and no waiters. */
     void awaitNoLocks() {
+        awaitLocks("", List::isEmpty, "no holders and no waiters");
+    }
+
+    /** Waits until a number of requests wait for a lock. */
+    void awaitWaiters(String name, int count) {
+        awaitLocks(name, locks -> locks.get(0).waiting() == count, count + " waiters");
+    }
+
+    private void awaitLocks(String prefix, Predicate<List<? extends Lock>> expected, String description) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-        List<Lock> left = new ArrayList<>();
+        List<Lock> locks = new ArrayList<>();
         try (RemoteAdmin admin = administrator.connectAdmin()) {
             do {
-                left.clear();
-                admin.forEachLock("", left::add);
-            } while (!left.isEmpty() && System.nanoTime() - deadline < 0);
+                locks.clear();
+                admin.forEachLock(prefix, locks::add);
+            } while (!expected.test(locks) && System.nanoTime() - deadline < 0);
         }
-        assertThat(left).as("locks that nobody should hold or wait for").isEmpty();
+        assertThat(locks).matches(expected, description);
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
@@ -158,30 +159,33 @@ class SharedConnectionTest {
         }
     }
 
+    /** The pool replaces two waiting threads, and refuses to replace the third. */
     @Test
-    void waitingThreadsDoNotBlockTheirPool() throws Exception {
-        ForkJoinPool pool = new ForkJoinPool(2);
+    void waitingThreadsDoNotBlockTheirPool_andKeepWaitingIfItIsFull() throws Exception {
+        int most = 3;
+        ForkJoinPool pool = new ForkJoinPool(
+                1, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, false, 1, most, 1, null, 1, TimeUnit.MINUTES);
         try (LockClient client = connect();
                 Lease held = client.lock("pool").acquire()) {
-            List<CompletableFuture<Void>> waiting = new ArrayList<>();
-            for (int i = 0; i < 2; i++) {
-                waiting.add(CompletableFuture.runAsync(
-                        () -> client.lock("pool").acquireAsync().join().close(), pool));
-                waiting.add(CompletableFuture.runAsync(
-                        () -> client.lock("pool").tryAcquire().ifPresent(Lease::close), pool));
+            List<Future<String>> waiting = new ArrayList<>();
+            for (int i = 1; i <= most; i++) {
+                waiting.add(pool.submit(() -> {
+                    try (Lease lease = client.lock("pool").acquire()) {
+                        return lease.name();
+                    }
+                }));
             }
-            assertThat(CompletableFuture.supplyAsync(() -> "works", pool).get(10, TimeUnit.SECONDS))
-                    .isEqualTo("works");
+            server.awaitWaiters("pool", most);
             held.release();
-            for (CompletableFuture<Void> done : waiting) {
-                done.get(10, TimeUnit.SECONDS);
+            for (Future<String> done : waiting) {
+                assertThat(done.get(10, TimeUnit.SECONDS)).isEqualTo("pool");
             }
         } finally {
             pool.shutdownNow();
         }
     }
 
-    /** A request may pass its limit before it is sent. With a healthy server, that is no failure. */
+    /** A request may pass its limit before it is sent. A healthy server still grants a free lock. */
     @Test
     void aShortLimitIsNoFailure() throws Exception {
         try (LockClient client = connect()) {
@@ -190,7 +194,10 @@ class SharedConnectionTest {
                 String name = "short-" + caller;
                 all.add(inThread(() -> {
                     for (int i = 0; i < 5_000; i++) {
-                        client.lock(name).acquire(Duration.ofMillis(1)).ifPresent(Lease::close);
+                        client.lock(name)
+                                .acquire(Duration.ofMillis(1))
+                                .orElseThrow()
+                                .close();
                     }
                     return null;
                 }));

@@ -1,0 +1,10 @@
+package io.claviger.client;
+
+import io.claviger.server.LateAnswers;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Repeats the contract over real sockets with an engine that answers late. */
+@ExtendWith(LateAnswers.class)
+@Tag("full") // repeats the contract
+class LateContractTest extends TcpContractTest {}
