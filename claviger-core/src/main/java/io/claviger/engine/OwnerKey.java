@@ -10,7 +10,7 @@ import java.util.UUID;
  * @param high the upper 64 bits
  * @param low the lower 64 bits
  */
-public record OwnerKey(long high, long low) {
+public record OwnerKey(long high, long low) implements Comparable<OwnerKey> {
 
     /** Returns a key with the same bits as a UUID. */
     public static OwnerKey of(UUID uuid) {
@@ -37,6 +37,12 @@ public record OwnerKey(long high, long low) {
     /** Returns the key as 36 lower-case characters, in the form of a UUID. It is a secret, so never log it. */
     public String text() {
         return new UUID(high, low).toString();
+    }
+
+    /** Keeps a {@link java.util.HashMap} fast even if a client chooses many keys with the same hash code. */
+    @Override
+    public int compareTo(OwnerKey other) {
+        return high == other.high ? Long.compare(low, other.low) : Long.compare(high, other.high);
     }
 
     @Override

@@ -27,6 +27,7 @@ public final class Acquisition {
 
     private State state = State.ASKED;
     private @Nullable Future<?> timer;
+    private Runnable settled = () -> {};
 
     /** The progress of the request. */
     private enum State {
@@ -100,11 +101,15 @@ public final class Acquisition {
             } else if (answer instanceof Event.Granted granted) {
                 key = granted.key();
                 granted(granted);
-            } else if (state == State.ASKED) {
-                state = State.OVER;
+            } else {
                 refused(answer);
             }
         });
+    }
+
+    /** Sets an action that runs, at least once, when the request has been granted, refused or withdrawn. */
+    public void whenSettled(Runnable action) {
+        settled = action;
     }
 
     /** Reports that the permits are granted. */
@@ -142,6 +147,14 @@ public final class Acquisition {
         }
     }
 
+    /** Cancels the request at the wish of another call, and tells its own caller that nothing was granted. */
+    public void abort() {
+        if (state == State.ASKED || state == State.WAITING) {
+            cancelled();
+            outcome.notGranted();
+        }
+    }
+
     private void queued(Event.Queued queued, long waitNanos) {
         key = queued.key();
         if (state == State.CANCELLED) {
@@ -171,6 +184,11 @@ public final class Acquisition {
     }
 
     private void refused(Event.Reply answer) {
+        settled.run();
+        if (state != State.ASKED) {
+            return;
+        }
+        state = State.OVER;
         if (answer instanceof Event.NotGranted) {
             outcome.notGranted();
         } else {
@@ -183,7 +201,8 @@ public final class Acquisition {
     }
 
     private void giveBack() {
-        sequencer.submit(new Command.Release(Origin.unnumbered(session), key));
+        Command release = new Command.Release(Origin.unnumbered(session), key);
+        loop.await(sequencer.submit(release), answer -> settled.run(), unknown -> settled.run());
     }
 
     private void submit(Command command, Consumer<Event.Reply> then) {
@@ -215,6 +234,10 @@ public final class Acquisition {
         waiting.remove(key, this);
         if (timer != null) {
             timer.cancel(false);
+        }
+        // A cancelled request is settled only when the engine has refused or undone it.
+        if (state != State.CANCELLED) {
+            settled.run();
         }
     }
 }

@@ -25,8 +25,8 @@ final class LdlmAnswers {
     static final Error INVALID_KEY = error(ErrorCode.InvalidLockKey, "invalid lock key");
     static final Error NOT_RENEWED =
             error(ErrorCode.LockDoesNotExistOrInvalidKey, "lock does not exist or invalid key");
-    static final Error NO_UUID = error(ErrorCode.Unknown, "a lock key must be a UUID in lower case");
-    static final Error KEY_WAITS = error(ErrorCode.Unknown, "a request with this key already waits");
+    static final Error NO_UUID = error(ErrorCode.Unknown, "a lock key must be a random UUID in lower case");
+    static final Error KEY_IN_USE = error(ErrorCode.Unknown, "this lock key is in use; each request needs a new one");
     private static final Error NO_SESSION = error(ErrorCode.Unknown, "session does not exist");
 
     private LdlmAnswers() {}

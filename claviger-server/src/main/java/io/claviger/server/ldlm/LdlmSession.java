@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * never granted (S9).
  */
 public final class LdlmSession {
+    private static final OwnerKey NO_KEY = new OwnerKey(0, 0);
+
     private final LdlmSessions all;
     private final String label;
     private final String address;
@@ -41,6 +43,7 @@ public final class LdlmSession {
     private final Map<OwnerKey, Acquisition> waiting = new HashMap<>();
     private State state = State.NEW;
     private Origin origin = Origin.unnumbered(0);
+    private long newestToken;
 
     /**
      * The progress of the session. The engine knows the session while it is open. If its locks survive it, the engine
@@ -111,6 +114,8 @@ public final class LdlmSession {
 
     private void unlockNow(UnlockRequest request, LdlmReply<UnlockResponse> reply) {
         String name = request.getName();
+        // The request may still wait on a connection whose end only the client has noticed.
+        parsed(request.getKey()).ifPresent(all::withdraw);
         match(name, request.getKey(), reply, (match, key) -> {
             if (match == Match.FREE) {
                 reply.answer(LdlmAnswers.notUnlocked(name, LdlmAnswers.NO_SUCH_LOCK));
@@ -210,13 +215,17 @@ public final class LdlmSession {
         boolean open = open(reply);
         Acquisition acquisition =
                 new Acquisition(all.sequencer(), all.loop(), waiting, id(), new Outcome(asked, reply));
-        if (open) {
-            Error fault = fault(asked);
-            if (fault == null) {
-                acquisition.start(command(asked), asked.waitNanos());
-            } else {
-                reply.answer(LdlmAnswers.notLocked(asked.name(), fault));
-            }
+        if (!open) {
+            return acquisition;
+        }
+        Optional<OwnerKey> chosen = parsed(asked.key());
+        Error fault = fault(asked);
+        if (fault != null) {
+            reply.answer(LdlmAnswers.notLocked(asked.name(), fault));
+        } else if (chosen.isPresent() && !all.reserve(chosen.get(), acquisition)) {
+            reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.KEY_IN_USE));
+        } else {
+            acquisition.start(command(asked, chosen.orElseGet(all::nextKey)), asked.waitNanos());
         }
         return acquisition;
     }
@@ -225,7 +234,7 @@ public final class LdlmSession {
      * Returns the error in a lock request; null if there is none. The order of these checks is that of LDLM, and
      * clients can see it. Negative seconds stay negative in nanoseconds.
      */
-    private @Nullable Error fault(Acquire asked) {
+    private static @Nullable Error fault(Acquire asked) {
         if (asked.leaseNanos() < 0) {
             return LdlmAnswers.LOCK_TIMEOUT;
         }
@@ -238,18 +247,14 @@ public final class LdlmSession {
         if (asked.size() <= 0) {
             return LdlmAnswers.INVALID_SIZE;
         }
-        Optional<OwnerKey> key = parsed(asked.key());
-        if (key.isEmpty() && !asked.key().isEmpty()) {
-            return LdlmAnswers.NO_UUID;
-        }
-        return key.isPresent() && waiting.containsKey(key.get()) ? LdlmAnswers.KEY_WAITS : null;
+        return asked.key().isEmpty() || parsed(asked.key()).isPresent() ? null : LdlmAnswers.NO_UUID;
     }
 
-    private Command.Acquire command(Acquire asked) {
+    private Command.Acquire command(Acquire asked, OwnerKey key) {
         return new Command.Acquire(
                 origin,
                 asked.name(),
-                parsed(asked.key()).orElseGet(all::nextKey),
+                key,
                 1,
                 asked.size(),
                 asked.leaseNanos(),
@@ -271,13 +276,13 @@ public final class LdlmSession {
         all.loop()
                 .await(
                         all.sequencer().query(machine -> match(machine, name, key)),
-                        found -> then.as(found, key.orElseGet(() -> new OwnerKey(0, 0))),
+                        found -> then.as(found, key.orElse(NO_KEY)),
                         failed -> reply.unavailable("the server does not answer; nothing was done"));
     }
 
     /** LDLM compares keys as text, so a key in capitals is a different key. */
     private static Optional<OwnerKey> parsed(String key) {
-        return OwnerKey.parse(key).filter(known -> known.text().equals(key));
+        return OwnerKey.parse(key).filter(known -> known.text().equals(key) && !known.equals(NO_KEY));
     }
 
     private static Match match(LockMachine machine, String name, Optional<OwnerKey> key) {
@@ -394,6 +399,7 @@ public final class LdlmSession {
     private final class Outcome implements Acquisition.Outcome {
         private final Acquire asked;
         private final LdlmReply<LockResponse> reply;
+        private final long newestTokenBefore = newestToken;
 
         Outcome(Acquire asked, LdlmReply<LockResponse> reply) {
             this.asked = asked;
@@ -406,7 +412,11 @@ public final class LdlmSession {
                 // The session ended after this request was submitted. The end of the session or the cancelled call
                 // releases the lock.
                 reply.unavailable("the session has ended");
+            } else if (granted.token() <= newestTokenBefore) {
+                // The engine repeats the grant of a key that is held. Its lock timeout has not started again.
+                reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.KEY_IN_USE));
             } else {
+                newestToken = Math.max(newestToken, granted.token());
                 reply.answer(LdlmAnswers.locked(granted));
             }
         }

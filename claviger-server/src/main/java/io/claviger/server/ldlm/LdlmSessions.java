@@ -3,11 +3,14 @@ package io.claviger.server.ldlm;
 import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.Acquisition;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.MachineLoop;
 import io.claviger.server.Sequencer;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -33,6 +36,10 @@ public final class LdlmSessions {
     private final Supplier<OwnerKey> secrets;
     private final LdlmConfig config;
     private final Set<LdlmSession> open = new LinkedHashSet<>();
+
+    /** The requests with a key of the client's choice, until they are granted, refused or withdrawn. */
+    private final Map<OwnerKey, Acquisition> pending = new HashMap<>();
+
     private boolean closing;
 
     /**
@@ -113,6 +120,20 @@ public final class LdlmSessions {
 
     SessionKind kind() {
         return config.keepOnDisconnect() || config.keepOnRestart() ? SessionKind.KEPT : SessionKind.CONNECTION;
+    }
+
+    /** Reserves a key for a request until it is settled. Returns false if another request has reserved the key. */
+    boolean reserve(OwnerKey key, Acquisition request) {
+        request.whenSettled(() -> pending.remove(key, request));
+        return pending.putIfAbsent(key, request) == null;
+    }
+
+    /** Withdraws the request that has reserved a key, if there is one. */
+    void withdraw(OwnerKey key) {
+        Acquisition request = pending.get(key);
+        if (request != null) {
+            request.abort();
+        }
     }
 
     void opened(LdlmSession session) {

@@ -17,6 +17,7 @@ import io.grpc.ManagedChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +61,26 @@ class LdlmSessionsE2eTest {
             waitFor(server, "a", 0);
             assertThat(holder.unlock("a", key).getUnlocked()).isTrue();
             assertThat(holder.tryLock("a").getLocked()).isTrue();
+        }
+    }
+
+    @Test
+    void S9_anUnlockWithdrawsTheWaiterWithItsKey() throws Exception {
+        try (GrpcServer server = server(true)) {
+            LdlmClient holder = new LdlmClient(server.channel());
+            String held = holder.tryLock("a").getKey();
+            LockRequest.Builder request = LockRequest.newBuilder()
+                    .setName("a")
+                    .setKey(UUID.randomUUID().toString());
+            var waiting = new LdlmClient(server.channel()).lockLater(request);
+            waitFor(server, "a", 1);
+
+            new LdlmClient(server.channel()).unlock("a", request.getKey());
+            assertThat(waiting.get(20, TimeUnit.SECONDS).getLocked()).isFalse();
+            holder.unlock("a", held);
+            assertThat(holder.lock(request).getLocked())
+                    .as("lock and key are free")
+                    .isTrue();
         }
     }
 

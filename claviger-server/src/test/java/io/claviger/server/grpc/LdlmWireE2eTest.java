@@ -3,6 +3,7 @@ package io.claviger.server.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.claviger.LockOptions;
 import io.claviger.engine.Event;
@@ -90,13 +91,29 @@ class LdlmWireE2eTest {
     void aClientMayChooseTheKey() {
         String key = new OwnerKey(7, 8).text();
         assertThat(client.lock(request("a").setKey(key)).getKey()).isEqualTo(key);
-        for (String wrong : List.of("7", key.replace('0', 'A'))) {
+        for (String wrong : List.of("7", new OwnerKey(0, 0).text(), key.replace('0', 'A'))) {
             assertThat(other.tryLock(tryRequest("b").setKey(wrong)).getError().getMessage())
-                    .isEqualTo("a lock key must be a UUID in lower case");
+                    .isEqualTo("a lock key must be a random UUID in lower case");
         }
         assertThat(other.tryLock(tryRequest("b").setKey(key)).getError().getMessage())
                 .isEqualTo("the request was refused: key mismatch");
         assertThat(client.unlock("a", key).getUnlocked()).isTrue();
+    }
+
+    @Test
+    void S1_aKeyThatIsInUseIsRefused() throws Exception {
+        String held = other.tryLock("a").getKey();
+        LockRequest.Builder twice = request("a").setKey(new OwnerKey(7, 8).text());
+        ListenableFuture<LockResponse> first = client.lockLater(twice);
+        ListenableFuture<LockResponse> second = client.lockLater(twice);
+        List<ListenableFuture<LockResponse>> answers = Futures.inCompletionOrder(List.of(first, second));
+        assertThat(answers.get(0).get(20, TimeUnit.SECONDS).getError().getMessage())
+                .contains("key is in use");
+
+        other.unlock("a", held);
+        assertThat(answers.get(1).get(20, TimeUnit.SECONDS).getLocked()).isTrue();
+        assertThat(client.lock(twice).getError().getMessage()).contains("key is in use");
+        assertThat(other.tryLock("a").getLocked()).isFalse();
     }
 
     @Test

@@ -192,7 +192,8 @@ class LdlmClientE2eTest {
         interrupted.start();
         interrupted.join();
         held.unlock();
-        assertThat(a.lock("x", WAIT_A_SECOND).isLocked()).isTrue();
+        assertThat(a.lockAsync("x").get(PATIENCE_SECONDS, TimeUnit.SECONDS).isLocked())
+                .isTrue();
     }
 
     @Test
@@ -207,7 +208,7 @@ class LdlmClientE2eTest {
                 waiting.join().unlock();
             }
             unlocked.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            LdlmLock next = a.lock("x", WAIT_A_SECOND);
+            LdlmLock next = a.lockAsync("x").get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             assertThat(next.isLocked()).as("round %d", i).isTrue();
             next.unlock();
         }
