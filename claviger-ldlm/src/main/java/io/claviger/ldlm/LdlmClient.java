@@ -79,11 +79,11 @@ public final class LdlmClient implements AutoCloseable {
      * arrival, original servers almost in that order.
      *
      * <p><b>Effect.</b> If the answer is lost, the request is retried, although the first attempt may have got the lock.
-     * The server unlocks that lock when the connection of the first attempt ends. If the server runs with
-     * {@code no_clear_on_disconnect}, set {@link LdlmClientBuilder#locksOutliveConnection}, so that this client unlocks it.
-     * An original server with this option keeps it until its lock timeout passes, and the retry waits for it. Use a lock
-     * timeout with such a server. The wait timeout starts again with each retry. If a request with a lock timeout had to wait, the lock is renewed once before it is
-     * returned. So the client knows for how long the lock is held.
+     * This client tells a Claviger server to unlock that lock, unless the client is closed first. Any server unlocks it
+     * when the connection of the first attempt ends, except with {@code no_clear_on_disconnect} or in a restart with a
+     * state file. Use a lock timeout with these options. The wait timeout starts again with each retry. If a request
+     * with a lock timeout had to wait, the lock is renewed once before it is returned. So the client knows for how long
+     * the lock is held.
      *
      * <p><b>Cancelling.</b> An interrupt withdraws the request, and unlocks the lock if it was granted meanwhile. If
      * the grant and the withdrawal cross on the wire, an original server may keep the lock until the connection ends.

@@ -133,8 +133,7 @@ public final class LdlmClientBuilder {
      * Sets whether the server runs with {@code no_clear_on_disconnect}, so that locks survive the loss of their
      * connection. The default is {@code false}: locks that are not renewed in the background are lost with their
      * connection. The setting does not matter for locks that are renewed, because the next renewal shows whether the
-     * server still holds them. If the answer to a request is lost, the client also unlocks the lock that the request perhaps
-     * got.
+     * server still holds them.
      */
     public LdlmClientBuilder locksOutliveConnection(boolean outlive) {
         this.locksOutliveConnection = outlive;

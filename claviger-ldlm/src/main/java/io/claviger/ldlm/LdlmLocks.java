@@ -161,11 +161,7 @@ final class LdlmLocks {
     }
 
     CompletableFuture<Void> unlockAtServer(LockKey key) {
-        return unlockAtServer(key, settings.retries());
-    }
-
-    private CompletableFuture<Void> unlockAtServer(LockKey key, int retries) {
-        CompletableFuture<Reply<UnlockResponse>> source = calls.start(Rpc.unlock(key, settings.rpcDeadline(), retries));
+        CompletableFuture<Reply<UnlockResponse>> source = calls.start(Rpc.unlock(key, settings));
         CompletableFuture<Void> target = new CompletableFuture<>();
         source.whenComplete((reply, failure) -> {
             RuntimeException refused = failure == null ? refusal(key.name(), reply) : unwrapped(failure);
@@ -195,9 +191,7 @@ final class LdlmLocks {
      * its connection or its timeout ends.
      */
     void unlockQuietly(LockKey key) {
-        // If the connection is broken, usually the server has unlocked the lock already.
-        int retries = settings.locksOutliveConnection() ? settings.retries() : 0;
-        unlockAtServer(key, retries).whenComplete((done, failure) -> {
+        unlockAtServer(key).whenComplete((done, failure) -> {
             if (failure != null) {
                 LdlmCalls.LOG.log(
                         System.Logger.Level.DEBUG,

@@ -186,8 +186,8 @@ final class RetriedCall<Q, R> {
         @Override
         public void failed(Status status, boolean wasSent) {
             boolean isOverdue = end();
-            boolean outlivesConnection = calls.settings().locksOutliveConnection();
-            if (wasSent && (status.getCode() == Status.Code.CANCELLED || outlivesConnection)) {
+            // The end of a connection is not enough: a server may keep locks after it, or over a restart.
+            if (wasSent && (status.getCode() == Status.Code.CANCELLED || status.getCode() == Status.Code.UNAVAILABLE)) {
                 undo.undo(key, null);
             }
             if (isOverdue) {

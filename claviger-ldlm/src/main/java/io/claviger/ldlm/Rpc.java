@@ -60,7 +60,7 @@ record Rpc<Q, R>(
                 settings.retries());
     }
 
-    static Rpc<UnlockRequest, UnlockResponse> unlock(LockKey lock, Optional<Duration> deadline, int retries) {
+    static Rpc<UnlockRequest, UnlockResponse> unlock(LockKey lock, LdlmSettings settings) {
         return new Rpc<>(
                 LDLMGrpc.getUnlockMethod(),
                 Optional.empty(),
@@ -69,8 +69,8 @@ record Rpc<Q, R>(
                         .setKey(lock.key())
                         .build(),
                 "unlock '" + lock.name() + "'",
-                deadline,
-                retries);
+                settings.rpcDeadline(),
+                settings.retries());
     }
 
     static Rpc<RenewRequest, LockResponse> renew(

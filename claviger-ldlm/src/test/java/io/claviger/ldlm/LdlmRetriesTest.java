@@ -91,7 +91,8 @@ class LdlmRetriesTest extends ScriptedFixture {
     @Test
     void anAttemptWhoseAnswerWasLostIsPerhapsDone() {
         LdlmClient own = client(LdlmClient.builder("localhost").retries(1));
-        server.thenLoseTheAnswer().thenFail(REFUSED, 1);
+        // Refuses the retry, and both attempts to unlock the key of the first request.
+        server.thenLoseTheAnswer().thenFail(REFUSED, 3);
         CompletableFuture<LdlmLock> lock = own.lockAsync("x");
         pass(5);
         assertThat(failure(lock))
@@ -237,14 +238,13 @@ class LdlmRetriesTest extends ScriptedFixture {
     }
 
     @Test
-    void aGrantWhoseAnswerIsLostIsGivenBack_ifItOutlivesTheConnection() {
-        LdlmClient own = client(LdlmClient.builder("localhost").locksOutliveConnection(true));
+    void aGrantWhoseAnswerIsLostIsGivenBack_evenIfTheServerIsAwayAtFirst() {
         server.thenLoseTheAnswer();
-        CompletableFuture<LdlmLock> lock = own.lockAsync("x");
+        server.thenLoseTheAnswer();
+        CompletableFuture<LdlmLock> lock = client.lockAsync("x");
         pass(5);
         assertThat(lock).isCompleted();
-        assertThat(server.methods()).containsExactly("Lock", "Unlock", "Lock");
-        own.close();
+        assertThat(server.methods()).containsExactly("Lock", "Unlock", "Unlock", "Lock");
     }
 
     @Test
