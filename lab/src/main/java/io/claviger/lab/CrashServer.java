@@ -75,7 +75,8 @@ final class CrashServer implements AutoCloseable {
             network = Optional.empty();
             nodes.add(new Node("data", ports.get(0), ports.get(1), List.of()));
         } else {
-            network = ownNetwork ? Optional.of(new NodeNetwork(addCluster(ports))) : Optional.empty();
+            List<Integer> nodePorts = addCluster(ports);
+            network = ownNetwork ? Optional.of(new NodeNetwork(nodePorts)) : Optional.empty();
         }
         Runtime.getRuntime().addShutdownHook(new Thread(this::close));
     }
