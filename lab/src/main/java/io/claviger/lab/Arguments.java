@@ -1,6 +1,5 @@
 package io.claviger.lab;
 
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -49,13 +48,6 @@ final class Arguments {
     long number(String name, long absent, long min, long max) {
         String value = given.remove(name);
         return value == null ? absent : parse(name, value, min, max);
-    }
-
-    /** Reads whole numbers that are separated by commas. Each is checked as in {@link #number}. */
-    int[] numbers(String name, String absent, int min, int max) {
-        return Arrays.stream(text(name, absent).split(",", -1))
-                .mapToInt(value -> (int) parse(name, value, min, max))
-                .toArray();
     }
 
     /**

@@ -1,12 +1,7 @@
 package io.claviger.lab;
 
-import java.util.List;
-
 /** A lock service, as the threads of one client process share it. Close it after the locks of its threads. */
 interface LockService extends AutoCloseable {
-    /** The service names that {@link #open(String, String)} accepts. */
-    List<String> NAMES = List.of("claviger", "redis", "postgres");
-
     /** Opens a lock for a single thread. */
     ThreadLock open(String name);
 
@@ -29,7 +24,7 @@ interface LockService extends AutoCloseable {
     /**
      * Opens the service with the given name.
      *
-     * @param name one of {@link #NAMES}
+     * @param name {@code claviger}, {@code redis} or {@code postgres}
      * @param address a URI for Claviger, a port on 127.0.0.1 for the others
      * @throws IllegalArgumentException if there is no such service
      */
