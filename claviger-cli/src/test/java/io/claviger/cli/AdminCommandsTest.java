@@ -422,7 +422,7 @@ class AdminCommandsTest {
             assertThat(result.status()).isEqualTo(125);
             assertThat(result.err())
                     .isEqualTo("claviger ls: " + wrong
-                            + " does not speak Claviger's protocol. Is that the port of something else, or of TLS?\n");
+                            + " does not speak Claviger's protocol. Check the port; the default is 7654\n");
             String ldlm = "127.0.0.1:" + text.fronts().get(1).address().getPort();
             assertThat(run("ls", "--url", "claviger://" + ldlm).err())
                     .isEqualTo("claviger ls: " + ldlm + " is a port for LDLM's clients."

@@ -7,6 +7,7 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.Files;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import javax.net.ssl.SSLException;
@@ -30,6 +31,9 @@ final class ConnectionErrors {
         }
         if (failed instanceof ConnectException) {
             return new Ending(false, server + " refuses connections. Is the server running?");
+        }
+        if (server.socket().filter(Files::notExists).isPresent()) {
+            return new Ending(false, server + " does not exist. A server prints the path of its socket when it starts");
         }
         return broken(server, failed);
     }
@@ -83,7 +87,8 @@ final class ConnectionErrors {
                 : new Ending(
                         false,
                         server
-                                + " closed the connection. Perhaps its cluster has no leader now. If it speaks TLS, connect with tls=on, or with --tls or --tls-ca FILE on the command line");
+                                + " closed the connection. If it speaks TLS, connect with tls=on, or with --tls or"
+                                + " --tls-ca FILE on the command line. If it is in a cluster, there may be no leader now");
     }
 
     /** Returns whether a server's first bytes are those of gRPC. They could be mistaken for a Claviger frame. */
@@ -107,8 +112,8 @@ final class ConnectionErrors {
                 isForeign(first)
                         ? server + " is a port for LDLM's clients. Claviger's own clients use another port, by default "
                                 + ServerAddress.DEFAULT_PORT
-                        : server
-                                + " does not speak Claviger's protocol. Is that the port of something else, or of TLS?");
+                        : server + " does not speak Claviger's protocol. Check the port; the default is "
+                                + ServerAddress.DEFAULT_PORT);
     }
 
     private static String line(@Nullable String text) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
@@ -64,6 +65,14 @@ class ConnectErrorsTest {
         assertThat(told).isNotNull();
         assertThat(told.getMessage()).isNotBlank().doesNotContain("\n").doesNotContain("Exception");
         return told;
+    }
+
+    @Test
+    void aMissingSocketIsNamed() {
+        Path socket = folder.resolve("none");
+        assertThat(catchThrowable(() -> LockClient.connect("claviger+unix:" + socket + "?connect-timeout=2s")))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining(socket + " does not exist");
     }
 
     /** Opens a port that answers each connection with the given text, or repeats the received bytes if there is none. */
