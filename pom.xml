@@ -385,6 +385,8 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+            <!-- Otherwise the JVM generates classes to join strings, which slows the start of commands. -->
+            <arg>-XDstringConcat=inline</arg>
             <arg>${errorprone.options}</arg>
           </compilerArgs>
           <annotationProcessorPaths>

@@ -16,6 +16,11 @@
 
   <dependencies>
     <dependency>
+      <!-- First on the class path: the class archive lacks some of its classes, so a start opens all jars before it. -->
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-core</artifactId>
     </dependency>
@@ -81,10 +86,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

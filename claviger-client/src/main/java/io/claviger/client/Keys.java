@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Creates owner keys: 128 bits of strong randomness each, because a client that guesses a key could release the grant. The random bytes are
- * drawn in blocks, at a tenth of the cost of drawing each key separately.
+ * drawn in blocks, which is much cheaper than drawing each key separately.
  */
 final class Keys {
-    private static final int BLOCK_BYTES = 4_096;
+    private static final int BLOCK_BYTES = 1_024;
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /** Shared by all threads, because a virtual thread often needs only one key. */

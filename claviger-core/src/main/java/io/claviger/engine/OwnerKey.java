@@ -2,6 +2,7 @@ package io.claviger.engine;
 
 import java.util.Optional;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The secret key of a single request for a name. It has 128 bits, and is new for every request. Any client with the key
@@ -37,6 +38,17 @@ public record OwnerKey(long high, long low) implements Comparable<OwnerKey> {
     /** Returns the key as 36 lower-case characters, in the form of a UUID. It is a secret, so never log it. */
     public String text() {
         return new UUID(high, low).toString();
+    }
+
+    // The generated equals and hashCode would be linked at their first call, which slows the start of commands.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof OwnerKey key && ((high ^ key.high) | (low ^ key.low)) == 0;
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * Long.hashCode(high) + Long.hashCode(low);
     }
 
     /** Keeps a {@link java.util.HashMap} fast even if a client chooses many keys with the same hash code. */

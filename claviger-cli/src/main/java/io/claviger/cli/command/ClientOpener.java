@@ -32,7 +32,6 @@ public final class ClientOpener implements Connection.Opener {
             QuietLogs.installForTables();
             return DynamoOpener.open(connection);
         }
-        QuietLogs.install();
         if (!isServer(url)) {
             try {
                 return LockClient.connect(url);
@@ -74,7 +73,6 @@ public final class ClientOpener implements Connection.Opener {
         if (!isServer(connection.url())) {
             throw badUrl(connection, "is not a server. Write HOST:PORT, such as localhost:7654");
         }
-        QuietLogs.install();
         RemoteConfig config = config(connection);
         try {
             return config.connectAdmin();
