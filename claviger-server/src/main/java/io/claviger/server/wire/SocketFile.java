@@ -1,10 +1,16 @@
 package io.claviger.server.wire;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
@@ -26,13 +32,11 @@ import java.util.Objects;
  * <p><b>Creation.</b> {@code bind} creates the file with the permissions that the umask allows. A {@code chmod}
  * afterwards would be too late for clients that have already connected. The umask cannot be changed for a moment
  * either, because it belongs to the whole process. So the socket is created in a temporary folder that only its owner
- * may enter. There it gets its permissions, and then it is linked to its final path. A link never replaces a file. So
- * if two servers start at the same time, one of them notices that the file exists.
+ * may enter. There it gets its permissions, and then it is moved to its final path.
  *
  * <p><b>Existing files.</b> If a server was killed, its socket is still there, but no server answers on it. Such a
  * socket is replaced. A socket with a running server is not replaced, and neither are other files, such as symbolic
- * links. The old socket is moved to the temporary folder and checked again before it is deleted. If another server has
- * created its socket between the check and the move, that socket is moved back.
+ * links. A lock file lets only one starting server at a time check and replace the socket.
  */
 final class SocketFile {
     private static final String PRIVATE_FOLDER = "rwx------";
@@ -46,7 +50,7 @@ final class SocketFile {
     /** How many connections may wait in the kernel until the server accepts them. */
     private static final int BACKLOG = 64;
 
-    /** How often to try again when other processes create the same file. */
+    /** How often to try again if the name of the temporary folder is taken. */
     private static final int TRIES = 5;
 
     private final Path file;
@@ -81,7 +85,6 @@ final class SocketFile {
                 return create(file, folder);
             } finally {
                 Files.deleteIfExists(inside(folder));
-                Files.deleteIfExists(aside(folder));
                 Files.deleteIfExists(folder);
             }
         } catch (IOException | UnsupportedOperationException failed) {
@@ -117,16 +120,29 @@ final class SocketFile {
             channel.bind(UnixDomainSocketAddress.of(bound), BACKLOG);
             Files.setPosixFilePermissions(bound, PosixFilePermissions.fromString(PRIVATE_FILE));
             Object key = key(bound);
-            for (int i = 0; i < TRIES; i++) {
-                requirePlace(file, folder);
-                if (link(bound, file)) {
-                    return new SocketFile(file, channel, key);
-                }
-            }
-            throw SocketFileException.inUse(file + " is made by others all the time");
+            publish(bound, file);
+            return new SocketFile(file, channel, key);
         } catch (IOException | SocketFileException | RuntimeException failed) {
             channel.close();
             throw failed;
+        }
+    }
+
+    /** Moves a socket to its final path. Synchronized, because a file lock only keeps other processes out. */
+    private static synchronized void publish(Path bound, Path file) throws IOException, SocketFileException {
+        Path lockFile = file.resolveSibling("." + file.getFileName() + ".starting");
+        try (FileChannel lock = FileChannel.open(lockFile, CREATE, READ, WRITE, LinkOption.NOFOLLOW_LINKS)) {
+            if (lock.tryLock() == null || lock.size() > 0) {
+                throw SocketFileException.inUse(file + " is in use: another server is starting, and holds " + lockFile);
+            }
+            try {
+                requirePlace(file);
+                Files.move(bound, file);
+            } finally {
+                Files.delete(lockFile);
+                // Another server may have opened the deleted file. This byte tells it that its lock is worthless.
+                lock.write(ByteBuffer.allocate(1));
+            }
         }
     }
 
@@ -135,7 +151,7 @@ final class SocketFile {
      *
      * @throws SocketFileException if the file is not a socket, or a server answers on it
      */
-    private static void requirePlace(Path file, Path folder) throws IOException, SocketFileException {
+    private static void requirePlace(Path file) throws IOException, SocketFileException {
         if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             return;
         }
@@ -143,23 +159,9 @@ final class SocketFile {
             throw SocketFileException.unusable(file + " exists and is no socket");
         }
         if (isLive(file)) {
-            throw inUse(file);
+            throw SocketFileException.inUse(file + " is in use: a server answers on it");
         }
-        Path aside = aside(folder);
-        try {
-            Files.move(file, aside);
-        } catch (NoSuchFileException gone) {
-            return;
-        }
-        if (isLive(aside)) {
-            link(aside, file);
-            throw inUse(file);
-        }
-        Files.delete(aside);
-    }
-
-    private static SocketFileException inUse(Path file) {
-        return SocketFileException.inUse(file + " is in use: a server answers on it");
+        Files.deleteIfExists(file);
     }
 
     private static boolean isSocket(Path file) throws IOException {
@@ -199,31 +201,6 @@ final class SocketFile {
         }
     }
 
-    /** Creates a link to a file. Returns false if the new name exists. */
-    private static boolean link(Path existing, Path name) throws IOException {
-        try {
-            Files.createLink(name, existing);
-            return true;
-        } catch (FileAlreadyExistsException taken) {
-            return false;
-        } catch (FileSystemException | UnsupportedOperationException withoutLinks) {
-            return move(existing, name);
-        }
-    }
-
-    /**
-     * Renames the file, for file systems without links. There, two servers that start at the same moment may both
-     * succeed.
-     */
-    private static boolean move(Path existing, Path name) throws IOException {
-        try {
-            Files.move(existing, name);
-            return true;
-        } catch (FileAlreadyExistsException taken) {
-            return false;
-        }
-    }
-
     /** Creates the temporary folder. Its name is short, because the path of a socket is limited to about 100 bytes. */
     private static Path privateFolder(Path file) throws IOException {
         SecureRandom random = new SecureRandom();
@@ -243,10 +220,6 @@ final class SocketFile {
 
     private static Path inside(Path folder) {
         return folder.resolve("s");
-    }
-
-    private static Path aside(Path folder) {
-        return folder.resolve("o");
     }
 
     /** Returns the identity of a file, which is its device and inode. */

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -132,7 +133,7 @@ class SocketFileTest {
         assertThatThrownBy(() -> SocketFile.create(tooLong)).hasMessageEndingWith("and 107 are the most");
     }
 
-    @Test
+    @RepeatedTest(100)
     void ofManyThatStartAtOnce_overAStaleFile_oneHasIt() throws Exception {
         leave(file);
         ExecutorService threads = Executors.newFixedThreadPool(8);
