@@ -30,6 +30,7 @@ public final class FakeLocks implements LockBackend {
     private final List<FakeLease> leases = new ArrayList<>();
     private final Optional<Duration> renewedTo;
     private boolean closed;
+    private volatile Runnable beforeListening = () -> {};
 
     /** Creates locks that never end. */
     public FakeLocks() {
@@ -91,6 +92,11 @@ public final class FakeLocks implements LockBackend {
         leases.forEach(lease -> lease.reason = reason);
     }
 
+    /** Runs an action whenever a listener for a loss is about to be added. */
+    void beforeListening(Runnable action) {
+        beforeListening = action;
+    }
+
     /** From now on, renewals do not extend the current leases. */
     synchronized void becomeUnreachable() {
         leases.forEach(lease -> lease.reachable = false);
@@ -113,7 +119,7 @@ public final class FakeLocks implements LockBackend {
         private volatile boolean closed;
         private volatile long endNanos;
         private volatile @Nullable LossReason reason;
-        private final List<Consumer<LossReason>> listeners = new ArrayList<>();
+        private final CompletableFuture<LossReason> told = new CompletableFuture<>();
 
         FakeLease(String name, long token, Optional<Duration> length) {
             this.name = name;
@@ -173,13 +179,14 @@ public final class FakeLocks implements LockBackend {
         }
 
         @Override
-        public synchronized void onLost(Consumer<LossReason> listener) {
-            listeners.add(listener);
+        public void onLost(Consumer<LossReason> listener) {
+            beforeListening.run();
+            var unused = told.thenAccept(listener);
         }
 
         synchronized void lose(LossReason why) {
             reason = why;
-            listeners.forEach(listener -> listener.accept(why));
+            told.complete(why);
         }
 
         @Override

@@ -103,6 +103,16 @@ class RunLossE2eTest {
         assertThat(run.err()).hasLineCount(2).contains("still running 1 s after TERM, sending KILL: [");
     }
 
+    @Test
+    void lossWhileTheCommandStarts_stopsIt_evenIfNoListenerIsCalled() throws Exception {
+        FakeLocks locks = new FakeLocks();
+        locks.beforeListening(() -> locks.loseSilently(LossReason.REVOKED));
+        InJvm run = run(locks, "sleep 20; touch " + lifeSign());
+
+        assertStopped(run, locks);
+        assertThat(lifeSign()).doesNotExist();
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"EXPIRED", "SUSPENDED"})
     void validityThatIsOverLeavesNoGrace(LossReason reason) throws Exception {

@@ -128,6 +128,8 @@ public final class RunCommand extends CliCommand {
         }
         // Without the option, the command inherits the variable, if it is set.
         boolean hasUrl = spec.commandLine().getParseResult().hasMatchedOption("--url");
+        // Before the start, because a lease that is lost meanwhile no longer tells its end.
+        ValidityWatch validity = new ValidityWatch(leases, grace);
         LockedCommand started = LockedCommand.start(
                 command,
                 environment -> {
@@ -138,7 +140,6 @@ public final class RunCommand extends CliCommand {
                 },
                 status -> holder.events().add(new HolderEvent.CommandEnded(status)));
         holder.use(leases);
-        ValidityWatch validity = new ValidityWatch(leases, grace);
         CommandSupervisor supervisor =
                 new CommandSupervisor(started, selection.quoted(), validity, grace, this::complain, holder.events());
         int status = supervisor.await();

@@ -40,8 +40,9 @@ final class ValidityWatch {
 
     /**
      * The validity at the last check before the loss. The next two fields are the time of this check, by both clocks.
+     * If the first check already finds a loss, no time is left.
      */
-    private Duration left = UNLIMITED;
+    private Duration left = Duration.ZERO;
 
     private long lookNanos;
     private long lookWallMillis;
@@ -55,6 +56,7 @@ final class ValidityWatch {
         this.grace = grace;
         Duration part = grace.dividedBy(KILL_LEAD_PART);
         this.killLead = part.compareTo(KILL_LEAD) < 0 ? part : KILL_LEAD;
+        look();
     }
 
     /**
@@ -89,6 +91,9 @@ final class ValidityWatch {
     /** Returns the time until the next call of {@link #untilStop} is due. */
     Duration untilNextLook() {
         Duration spare = untilStop();
+        if (loss != null) {
+            return Duration.ZERO;
+        }
         if (spare.equals(UNLIMITED)) {
             return UNLIMITED;
         }
