@@ -57,6 +57,9 @@ final class SocketStream implements Connector.Stream {
 
     private boolean anyFrame;
 
+    /** Used by the reader. */
+    private final Polling polling = new Polling();
+
     private volatile @Nullable SocketChannel channel;
     private volatile @Nullable Transport transport;
     private volatile @Nullable Selector selector;
@@ -230,17 +233,20 @@ final class SocketStream implements Connector.Stream {
         try {
             // Before the checks, so that whoever ends this wait from now on can wake this thread.
             Selector waiting = selector();
-            long left = limitNanos;
+            long waitedNanos = 0;
             while (!future.isDone()
                     && !ended
                     && !connector.isShared()
                     && !me.thread().isInterrupted()
-                    && left > 0) {
-                // 0 would mean no timeout.
-                waiting.select(key -> {}, Math.max(1, TimeUnit.NANOSECONDS.toMillis(left)));
+                    && waitedNanos < limitNanos) {
+                if (waitedNanos >= polling.allowedNanos()) {
+                    // 0 would mean no timeout.
+                    waiting.select(key -> {}, Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos - waitedNanos)));
+                }
                 receive();
-                left = limitNanos - (System.nanoTime() - me.sinceNanos());
+                waitedNanos = System.nanoTime() - me.sinceNanos();
             }
+            polling.waited(waitedNanos);
         } catch (IOException | RuntimeException | Error broken) {
             end(ConnectionErrors.broken(server, broken));
         } finally {

@@ -1,0 +1,39 @@
+package io.claviger.client;
+
+/**
+ * Decides whether a caller polls the socket for a moment before it sleeps.
+ *
+ * <p>A server on the same host answers in about the time that a thread needs to sleep and wake up. So polling makes such
+ * requests faster. It only wastes processor time if the server is far away, the lock is taken, or no core is free. So
+ * after a poll without an answer, a growing number of waits go without polling.
+ *
+ * <p>Used by one thread at a time.
+ */
+final class Polling {
+    /** The longest time that a caller polls. */
+    static final long LIMIT_NANOS = 50_000;
+
+    private static final int MAX_PAUSE_WAITS = 1_024;
+
+    /** The length of the last pause. Each poll without an answer doubles it, and each with an answer halves it. */
+    private int pauseWaits;
+
+    private int waitsUntilPoll;
+
+    /** Returns how long the next wait may poll; 0 = not at all. */
+    long allowedNanos() {
+        return waitsUntilPoll == 0 ? LIMIT_NANOS : 0;
+    }
+
+    /** Records the duration of a wait. */
+    void waited(long nanos) {
+        if (waitsUntilPoll > 0) {
+            waitsUntilPoll--;
+        } else if (nanos < LIMIT_NANOS) {
+            pauseWaits /= 2;
+        } else {
+            pauseWaits = Math.min(2 * pauseWaits + 1, MAX_PAUSE_WAITS);
+            waitsUntilPoll = pauseWaits;
+        }
+    }
+}

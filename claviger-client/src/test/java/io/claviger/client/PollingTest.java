@@ -1,0 +1,40 @@
+package io.claviger.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** Tests that callers poll only while the answers come fast. */
+class PollingTest {
+    private static final long FAST_NANOS = Polling.LIMIT_NANOS / 2;
+    private static final long SLOW_NANOS = Polling.LIMIT_NANOS * 2;
+
+    private final Polling polling = new Polling();
+
+    private int pollsIn(int waits, long nanosEach) {
+        int polls = 0;
+        for (int i = 0; i < waits; i++) {
+            polls += polling.allowedNanos() > 0 ? 1 : 0;
+            polling.waited(nanosEach);
+        }
+        return polls;
+    }
+
+    @Test
+    void oneSlowAnswer_pausesForOneWait() {
+        pollsIn(1, SLOW_NANOS);
+        assertThat(pollsIn(100, FAST_NANOS)).isEqualTo(99);
+    }
+
+    @Test
+    void withASlowServer_oneWaitInAThousandPolls() {
+        assertThat(pollsIn(100_000, SLOW_NANOS)).isBetween(90, 110);
+    }
+
+    @Test
+    void pollingResumes_whenTheAnswersAreFastAgain() {
+        pollsIn(100_000, SLOW_NANOS);
+        pollsIn(1_100, FAST_NANOS);
+        assertThat(pollsIn(100, FAST_NANOS)).isEqualTo(100);
+    }
+}
