@@ -93,8 +93,8 @@
     <spring-boot.version>4.2.0</spring-boot.version>
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssX</maven.build.timestamp.format>
-    <!-- Tests end before the better compiler pays off. Jacoco adds to this in the module that measures coverage. -->
-    <argLine>-XX:TieredStopAtLevel=1</argLine>
+    <!-- Tests end before the better compiler and collector pay off. Jacoco adds to this in the module that measures coverage. -->
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
   </properties>
 
   <dependencyManagement>

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -116,6 +117,27 @@ class LauncherE2eTest {
         }
         assertThat(Files.readString(madeFor)).endsWith(home.toRealPath() + "\n");
         assertArchiveIsUsed(home);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ls, lock1, client.jsa",
+        "serve, lock1, claviger.jsa",
+        "table, lock1, claviger.jsa",
+        "ls --url=dynamodb:locks, lock1, claviger.jsa",
+        "ls, dynamodb:locks, claviger.jsa"
+    })
+    void onlyClientsOfAServer_getTheSmallArchive(String command, String urlInFile, String archive) throws Exception {
+        Path configuration = Files.createDirectories(folder.resolve(".config/claviger"));
+        Files.writeString(configuration.resolve("client.yaml"), "url: " + urlInFile + "\n");
+        Map<String, String> environment =
+                Map.of("HOME", folder.toString(), "CLAVIGER_JAVA_OPTS", "-Xshare:on -XX:+PrintVMOptions -version");
+
+        Program.Result result =
+                run(HOME, environment, "claviger", command.split(" ")).await();
+
+        assertThat(result.status()).isZero();
+        assertThat(result.out() + result.err()).contains("/lib/" + archive);
     }
 
     private static void assertArchiveIsUsed(Path home) throws Exception {

@@ -69,7 +69,7 @@ public final class ClientFiles {
     }
 
     private static String group(String key) {
-        return key.replaceFirst("-.*", "");
+        return key.split("-", 2)[0];
     }
 
     private List<Map<String, Value>> files(List<OptionSpec> options) {
