@@ -31,6 +31,7 @@ public final class FakeLocks implements LockBackend {
     private final Optional<Duration> renewedTo;
     private boolean closed;
     private volatile Runnable beforeListening = () -> {};
+    private volatile Runnable beforeRelease = () -> {};
 
     /** Creates locks that never end. */
     public FakeLocks() {
@@ -95,6 +96,11 @@ public final class FakeLocks implements LockBackend {
     /** Runs an action whenever a listener for a loss is about to be added. */
     void beforeListening(Runnable action) {
         beforeListening = action;
+    }
+
+    /** Runs an action whenever a lease is about to be released. */
+    void beforeRelease(Runnable action) {
+        beforeRelease = action;
     }
 
     /** From now on, renewals do not extend the current leases. */
@@ -220,6 +226,7 @@ public final class FakeLocks implements LockBackend {
 
         @Override
         public CompletableFuture<Void> releaseAsync() {
+            beforeRelease.run();
             try {
                 checkpoint();
             } catch (LeaseLostException e) {

@@ -131,10 +131,10 @@ class LauncherE2eTest {
         Path configuration = Files.createDirectories(folder.resolve(".config/claviger"));
         Files.writeString(configuration.resolve("client.yaml"), "url: " + urlInFile + "\n");
         Map<String, String> environment =
-                Map.of("HOME", folder.toString(), "CLAVIGER_JAVA_OPTS", "-Xshare:on -XX:+PrintVMOptions -version");
+                Map.of("HOME", folder.toString(), "CLAVIGER_JAVA_OPTS", "-Xshare:on -XX:+PrintVMOptions");
 
-        Program.Result result =
-                run(HOME, environment, "claviger", command.split(" ")).await();
+        Program.Result result = run(HOME, environment, "claviger", (command + " --help").split(" "))
+                .await();
 
         assertThat(result.status()).isZero();
         assertThat(result.out() + result.err()).contains("/lib/" + archive);

@@ -172,11 +172,8 @@ class RunLossE2eTest {
     @Test
     void lossThatTheReleaseFinds_is122() throws Exception {
         FakeLocks locks = new FakeLocks();
-        Path go = directory.resolve("go");
-        InJvm run = run(locks, "echo $$ >" + pids() + "; until [ -e " + go + " ]; do sleep 0.05; done; exit 3");
-        untilFamily(1);
-        locks.loseSilently(LossReason.RELEASED);
-        Files.createFile(go);
+        locks.beforeRelease(() -> locks.loseSilently(LossReason.RELEASED));
+        InJvm run = run(locks, "exit 3");
         assertThat(run.status()).isEqualTo(122);
         assertThat(run.err())
                 .isEqualTo(
