@@ -95,6 +95,8 @@
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssX</maven.build.timestamp.format>
     <!-- Tests end before the better compiler and collector pay off. Jacoco adds to this in the module that measures coverage. -->
     <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+    <!-- Many tests mostly wait. Two modules are built at a time, see .mvn/maven.config. -->
+    <test.jvms>2</test.jvms>
   </properties>
 
   <dependencyManagement>
@@ -424,8 +426,7 @@
         <version>3.6.1</version>
         <configuration>
           <trimStackTrace>false</trimStackTrace>
-          <!-- Many tests mostly wait. -->
-          <forkCount>3</forkCount>
+          <forkCount>${test.jvms}</forkCount>
           <!-- A test that hangs must not keep the build waiting for ever. -->
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
           <!-- The tests of AWS settings make their own. -->

@@ -125,6 +125,8 @@
     <module.name>io.claviger.cli</module.name>
     <distribution>${project.build.directory}/claviger-${project.version}</distribution>
     <buildStarted>${maven.build.timestamp}</buildStarted>
+    <!-- This module is the last to end, so it has the machine to itself. -->
+    <test.jvms>3</test.jvms>
   </properties>
 
   <build>
