@@ -39,10 +39,15 @@ public final class Acquisition {
     }
 
     /**
-     * Receives the outcome of the request. Exactly one of these methods is called, and only once. After
+     * Receives the outcome of the request. Exactly one outcome is reported, and only once. After
      * {@link #cancelled()} only {@link #unknown} may be called.
      */
     public interface Outcome {
+        /** Returns whether a grant belongs to an earlier call with the same key. Then this request is refused. */
+        default boolean isOfEarlierCall(Event.Granted granted) {
+            return false;
+        }
+
         /** The permits are granted. */
         void granted(Event.Granted granted);
 
@@ -98,7 +103,7 @@ public final class Acquisition {
         submit(command, answer -> {
             if (answer instanceof Event.Queued queued) {
                 queued(queued, waitNanos);
-            } else if (answer instanceof Event.Granted granted) {
+            } else if (answer instanceof Event.Granted granted && !outcome.isOfEarlierCall(granted)) {
                 key = granted.key();
                 granted(granted);
             } else {

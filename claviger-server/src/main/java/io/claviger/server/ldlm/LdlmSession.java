@@ -407,14 +407,17 @@ public final class LdlmSession {
         }
 
         @Override
+        public boolean isOfEarlierCall(Event.Granted granted) {
+            // The engine repeats the grant of a key that is held. Its lock timeout has not started again.
+            return granted.token() <= newestTokenBefore;
+        }
+
+        @Override
         public void granted(Event.Granted granted) {
             if (state == State.ENDED) {
                 // The session ended after this request was submitted. The end of the session or the cancelled call
                 // releases the lock.
                 reply.unavailable("the session has ended");
-            } else if (granted.token() <= newestTokenBefore) {
-                // The engine repeats the grant of a key that is held. Its lock timeout has not started again.
-                reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.KEY_IN_USE));
             } else {
                 newestToken = Math.max(newestToken, granted.token());
                 reply.answer(LdlmAnswers.locked(granted));
@@ -428,7 +431,8 @@ public final class LdlmSession {
 
         @Override
         public void refused(Event.Reply answer) {
-            reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.refusal(answer)));
+            Error error = answer instanceof Event.Granted ? LdlmAnswers.KEY_IN_USE : LdlmAnswers.refusal(answer);
+            reply.answer(LdlmAnswers.notLocked(asked.name(), error));
         }
 
         @Override

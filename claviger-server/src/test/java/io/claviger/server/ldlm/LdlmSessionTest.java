@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Tests a session when the engine accepts no more sessions. */
+/** Tests a session in situations that are hard to cause over a network. */
 class LdlmSessionTest {
     private final FullMachine machine = new FullMachine();
     private final AtomicLong ids = new AtomicLong();
@@ -74,6 +74,21 @@ class LdlmSessionTest {
         public void unavailable(String why) {
             told.add("unavailable: " + why);
         }
+    }
+
+    @Test
+    void S1_cancellingARequestWithAKeyInUse_leavesTheLockToItsHolder() {
+        machine.full = false;
+        LdlmSession session = sessions.newSession("holder", "", () -> {});
+        TryLockRequest request = TryLockRequest.newBuilder().setName("a").build();
+        TryLockRequest withKey =
+                request.toBuilder().setKey(new OwnerKey(8, 9).text()).build();
+        session.tryLock(withKey, new Told());
+
+        session.tryLock(withKey, new Told()).cancelled();
+
+        sessions.newSession("other", "", () -> {}).tryLock(request, new Told());
+        assertThat(told).containsExactly("locked", LdlmAnswers.KEY_IN_USE.getMessage(), "");
     }
 
     @Test
