@@ -126,10 +126,15 @@ public final class RunCommand extends CliCommand {
         if (signal.isPresent()) {
             return signal.get().status();
         }
-        // Without the option, the command inherits the variable, if it is set.
-        boolean hasUrl = spec.commandLine().getParseResult().hasMatchedOption("--url");
         // Before the start, because a lease that is lost meanwhile no longer tells its end.
         ValidityWatch validity = new ValidityWatch(leases, grace);
+        Optional<HolderEvent.Lost> loss = validity.loss();
+        if (loss.isPresent()) {
+            complain(Holder.lost(loss.get().name(), loss.get().reason()) + " before the command started");
+            return ExitCodes.LOST;
+        }
+        // Without the option, the command inherits the variable, if it is set.
+        boolean hasUrl = spec.commandLine().getParseResult().hasMatchedOption("--url");
         LockedCommand started = LockedCommand.start(
                 command,
                 environment -> {
