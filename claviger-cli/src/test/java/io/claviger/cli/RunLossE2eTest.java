@@ -161,7 +161,7 @@ class RunLossE2eTest {
 
     @Test
     void commandThatEndsInTheGrace_isStill122() throws Exception {
-        FakeLocks locks = new FakeLocks(Duration.ofSeconds(3));
+        FakeLocks locks = new FakeLocks(Duration.ofSeconds(6));
         InJvm run = run(locks, family(), "--grace=2s");
         untilFamily(4);
         locks.becomeUnreachable();
@@ -185,7 +185,9 @@ class RunLossE2eTest {
     void signalIsPassedOn_andTheLockHeldUntilAllHasEnded(Signals.Kind signal, int status) throws Exception {
         TestProcesses.assumeNotIgnored(signal.name());
         FakeLocks locks = new FakeLocks();
-        String script = "trap 'echo got >" + directory.resolve("log") + "; sleep 0.5; exit 3' " + signal
+        Path go = directory.resolve("go");
+        String script = "trap 'echo got >" + directory.resolve("log") + "; until [ -e " + go
+                + " ]; do sleep 0.05; done; exit 3' " + signal
                 + "; setsid sleep 300 & echo $! >" + pids() + "; echo $$ >>" + pids()
                 + "; while :; do sleep 0.05; done";
         InJvm run = run(locks, script);
@@ -194,6 +196,7 @@ class RunLossE2eTest {
         ToolProcess.until(
                 "it got it", () -> !ToolProcess.read(directory.resolve("log")).isEmpty());
         assertThat(locks.allReleased()).isFalse();
+        Files.createFile(go);
 
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         assertThat(ToolProcess.survivors(pids())).isEmpty();

@@ -71,12 +71,14 @@ class RunProcessE2eTest {
     @Test
     void ignoredSignalStaysIgnored_asUnderNohup() throws Exception {
         Path log = file("log");
-        String words = command("run", "n", "--", "sh", "-c", "echo x >" + log + "; sleep 1").stream()
+        String script = "echo x >" + log + "; while [ -e " + log + " ]; do sleep 0.05; done; sleep 0.5";
+        String words = command("run", "n", "--", "sh", "-c", script).stream()
                 .map(word -> "'" + word + "'")
                 .collect(Collectors.joining(" "));
         try (ToolProcess run = ToolProcess.start(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + words))) {
             ToolProcess.until("the command runs", () -> Files.exists(log));
             run.signal("HUP");
+            Files.delete(log);
             assertThat(run.status()).isZero();
         }
     }
@@ -88,6 +90,7 @@ class RunProcessE2eTest {
         Path script = Files.writeString(
                 file("command.sh"),
                 "trap 'echo int >>" + log + "' INT; echo begin >" + log
+                        + "\nuntil grep -q int " + log + "; do sleep 0.1; done"
                         + "\nn=0; while [ $n -lt 10 ]; do sleep 0.1; n=$((n+1)); done; echo end >>" + log
                         + "; exit 6\n");
         String words = String.join(" ", command("run", "n", "--", "sh", script.toString()));

@@ -318,9 +318,11 @@ class TnlDoE2eTest {
     @Test
     void keepAlivesAreSentWhileTheCommandRuns_andDoNotDisturbTheRelease() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            InJvm result = run(server, "--keep-alive", "--keep-alive-secs=1", "--lock-name=n", "--", "sleep", "2.5");
+            InJvm result = run(server, "--keep-alive", "--keep-alive-secs=1", "--lock-name=n", "--", "sleep", "4");
             assertThat(result).isEqualTo(new InJvm(0, "", ""));
-            assertThat(server.record()).startsWith("1:lock,name:n", "1:.keepalive", "1:.keepalive", "1:release");
+            assertThat(server.record())
+                    .startsWith("1:lock,name:n", "1:.keepalive", "1:.keepalive")
+                    .containsOnlyOnce("1:release");
         }
     }
 

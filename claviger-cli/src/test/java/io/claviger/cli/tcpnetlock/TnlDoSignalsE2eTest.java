@@ -162,16 +162,16 @@ class TnlDoSignalsE2eTest {
     @Test
     void ignoredSignalStaysIgnored_asUnderNohup() throws Exception {
         Path log = file("log");
+        String script = "echo x >" + log + "; while [ -e " + log + " ]; do sleep 0.05; done; sleep 0.5";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            String tool = ToolProcess.command(
-                            TnlDo.class, "--port", server.port(), "--", "sh", "-c", "echo x >" + log + "; sleep 1")
-                    .stream()
+            String tool = ToolProcess.command(TnlDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
                     .map(word -> "'" + word + "'")
                     .collect(Collectors.joining(" "));
             try (ToolProcess process =
                     ToolProcess.start(directory, List.of("/bin/sh", "-c", "trap '' HUP; exec " + tool))) {
                 ToolProcess.until("the command runs", () -> Files.exists(log));
                 process.signal("HUP");
+                Files.delete(log);
                 assertThat(process.status()).isZero();
             }
         }
@@ -214,6 +214,7 @@ class TnlDoSignalsE2eTest {
         Path command = Files.writeString(
                 file("command.sh"),
                 "trap 'echo int >>" + log + "' INT; echo begin >" + log
+                        + "\nuntil grep -q int " + log + "; do sleep 0.1; done"
                         + "\nn=0; while [ $n -lt 10 ]; do sleep 0.1; n=$((n+1)); done; echo end >>" + log + "\n");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             String tool = String.join(
