@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,11 +42,9 @@ class CommentsTest {
     }
 
     private static List<Path> mainSources() throws IOException {
-        try (Stream<Path> files = Files.walk(ROOT)) {
-            return files.filter(file -> file.toString().endsWith(".java"))
-                    .filter(file -> ROOT.relativize(file).toString().contains("src/main/java/"))
-                    .toList();
-        }
+        return JavaSources.below(ROOT).stream()
+                .filter(file -> ROOT.relativize(file).toString().contains("src/main/java/"))
+                .toList();
     }
 
     private static List<String> sentences(String source) {

@@ -82,12 +82,8 @@ class DocumentationTest {
 
     private static String compiledExamples() throws IOException {
         StringBuilder all = new StringBuilder();
-        try (Stream<Path> files = Files.walk(ROOT.resolve("examples"))) {
-            for (Path file : files.filter(any -> any.toString().endsWith(".java"))
-                    .sorted()
-                    .toList()) {
-                all.append(Files.readString(file));
-            }
+        for (Path file : JavaSources.below(ROOT.resolve("examples"))) {
+            all.append(Files.readString(file));
         }
         return withoutIndentation(all.toString());
     }

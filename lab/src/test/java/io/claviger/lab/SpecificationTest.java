@@ -11,7 +11,6 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the rules of the specification and the tests with their numbers match. */
@@ -55,13 +54,11 @@ class SpecificationTest {
 
     /** Returns the test sources of all modules, and the contract suite, which is published as main code. */
     private static List<Path> testSources() throws IOException {
-        try (Stream<Path> files = Files.walk(ROOT)) {
-            return files.filter(file -> file.toString().endsWith(".java"))
-                    .filter(file -> {
-                        String path = ROOT.relativize(file).toString();
-                        return path.contains("src/test/") || path.startsWith("claviger-testkit/src/main/");
-                    })
-                    .toList();
-        }
+        return JavaSources.below(ROOT).stream()
+                .filter(file -> {
+                    String path = ROOT.relativize(file).toString();
+                    return path.contains("src/test/") || path.startsWith("claviger-testkit/src/main/");
+                })
+                .toList();
     }
 }
