@@ -38,7 +38,8 @@ final class RemoteUri {
         } else if (place.startsWith(START)) {
             builder.servers(servers(place.substring(START.length()).replaceAll("/$", ""), uri));
         } else {
-            throw new IllegalArgumentException("'" + uri + "' is no address of a server: " + FORM);
+            throw new IllegalArgumentException(
+                    "'" + uri + "' is no address of a server: " + FORM + " or " + SOCKET_START + "ABSOLUTE/PATH");
         }
         if (question >= 0) {
             apply(AddressOptions.parse(uri.substring(question + 1), "an address", OPTIONS), builder);

@@ -71,7 +71,7 @@ public final class ClientOpener implements Connection.Opener {
             throw badUrl(connection, "is a DynamoDB table, but " + connection.program() + " needs a server");
         }
         if (!isServer(connection.url())) {
-            throw badUrl(connection, "is not a server. Write HOST:PORT, such as localhost:7654");
+            throw badUrl(connection, "is not a server. Write HOST:PORT, or claviger+unix:/PATH for a socket");
         }
         RemoteConfig config = config(connection);
         try {
