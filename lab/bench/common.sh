@@ -4,6 +4,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 MVN=${MVN:-mvn}
 JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
 PIDS=()
+mkdir -p lab/target
 
 # Ends what a script has started, by process id, however the script ends.
 end_started() {
