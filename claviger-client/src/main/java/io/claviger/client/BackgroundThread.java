@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A daemon thread, shared by all clients of this JVM. It writes and reads for a client while several of the client's threads wait for
@@ -56,6 +57,18 @@ final class BackgroundThread {
     void execute(Runnable action) {
         actions.add(action);
         selector.wakeup();
+        LockSupport.unpark(thread);
+    }
+
+    /** Removes closed connections from the selector. Only then does the operating system close their sockets. */
+    void forgetClosed() {
+        execute(() -> {
+            try {
+                selector.selectNow(this::ready);
+            } catch (IOException failed) {
+                throw new UncheckedIOException(failed);
+            }
+        });
     }
 
     /** Starts to read from a new connection. */
@@ -95,8 +108,7 @@ final class BackgroundThread {
     private void run() {
         while (true) {
             try {
-                // 0 means no timeout.
-                selector.select(this::ready, leftToCallers.isEmpty() ? 0 : LOOK_MILLIS);
+                awaitWork();
                 for (Runnable action = actions.poll(); action != null; action = actions.poll()) {
                     run(action);
                 }
@@ -104,6 +116,16 @@ final class BackgroundThread {
             } catch (IOException | RuntimeException | Error failed) {
                 report(failed);
             }
+        }
+    }
+
+    private void awaitWork() throws IOException {
+        if (selector.keys().isEmpty()) {
+            // A JVM that exits waits 0.3 s for threads in native code, such as that of a selector.
+            LockSupport.park(this);
+        } else {
+            // 0 means no timeout.
+            selector.select(this::ready, leftToCallers.isEmpty() ? 0 : LOOK_MILLIS);
         }
     }
 

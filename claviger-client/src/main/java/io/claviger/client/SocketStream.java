@@ -444,6 +444,7 @@ final class SocketStream implements Connector.Stream {
             SocketChannel open = channel;
             if (open != null) {
                 open.close();
+                BackgroundThread.instance().forgetClosed();
             }
             Selector waiting = selector;
             if (waiting != null) {
