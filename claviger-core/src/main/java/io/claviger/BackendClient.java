@@ -68,13 +68,13 @@ final class BackendClient implements LockClient {
     /** Returns a copy of a future whose dependent stages run on the executor, so that they may block. */
     static <T> CompletableFuture<T> onExecutor(Executor executor, CompletableFuture<T> source) {
         CompletableFuture<T> told = new CompletableFuture<>();
-        source.whenComplete((value, failure) -> Callbacks.run(executor, () -> {
+        Callbacks.whenDone(executor, source, (value, failure) -> {
             if (failure != null) {
                 told.completeExceptionally(Callbacks.cause(failure));
             } else {
                 told.complete(value);
             }
-        }));
+        });
         return told;
     }
 

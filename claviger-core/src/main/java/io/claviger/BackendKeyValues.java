@@ -147,27 +147,25 @@ final class BackendKeyValues implements KeyValueStore {
      */
     private void readOn(
             String prefix, ListOptions options, Consumer<? super Entry> action, CompletableFuture<Void> end) {
-        backend.list(prefix, options)
-                .whenComplete((page, failure) -> Callbacks.run(executor, () -> {
-                    if (failure != null) {
-                        end.completeExceptionally(failure);
-                        return;
-                    }
-                    try {
-                        for (Iterator<Entry> entries = page.entries().iterator();
-                                entries.hasNext() && !end.isDone(); ) {
-                            action.accept(entries.next());
-                        }
-                    } catch (RuntimeException | Error thrown) {
-                        end.completeExceptionally(thrown);
-                        return;
-                    }
-                    if (page.next().isEmpty()) {
-                        end.complete(null);
-                    } else if (!end.isDone()) {
-                        readOn(prefix, options.withAfter(page.next().get()), action, end);
-                    }
-                }));
+        Callbacks.whenDone(executor, backend.list(prefix, options), (page, failure) -> {
+            if (failure != null) {
+                end.completeExceptionally(failure);
+                return;
+            }
+            try {
+                for (Iterator<Entry> entries = page.entries().iterator(); entries.hasNext() && !end.isDone(); ) {
+                    action.accept(entries.next());
+                }
+            } catch (RuntimeException | Error thrown) {
+                end.completeExceptionally(thrown);
+                return;
+            }
+            if (page.next().isEmpty()) {
+                end.complete(null);
+            } else if (!end.isDone()) {
+                readOn(prefix, options.withAfter(page.next().get()), action, end);
+            }
+        });
     }
 
     // ------------------------------------------------------------------------------------------ conditions

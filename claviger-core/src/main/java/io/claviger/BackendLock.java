@@ -106,14 +106,14 @@ final class BackendLock implements DistributedSemaphore {
     private <T> CompletableFuture<T> handedOver(
             CompletableFuture<Optional<Lease>> source, Function<Optional<Lease>, T> view) {
         CompletableFuture<T> target = new CompletableFuture<>();
-        source.whenComplete((lease, failure) -> Callbacks.run(backend.executor(), () -> {
+        Callbacks.whenDone(backend.executor(), source, (lease, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(failure);
             } else if (!target.complete(view.apply(lease))) {
                 // The caller cancelled the future while the grant was on its way (S9).
                 lease.ifPresent(Lease::closeUnused);
             }
-        }));
+        });
         target.whenComplete((value, failure) -> {
             // The caller cancelled the future or completed it with an exception, or it timed out: withdraw the request.
             if (failure != null && !source.cancel(true)) {
@@ -143,13 +143,13 @@ final class BackendLock implements DistributedSemaphore {
      */
     static CompletableFuture<Lease> onExecutor(Executor executor, CompletableFuture<Lease> source) {
         CompletableFuture<Lease> target = new CompletableFuture<>();
-        source.whenComplete((lease, failure) -> Callbacks.run(executor, () -> {
+        Callbacks.whenDone(executor, source, (lease, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(Callbacks.cause(failure));
             } else if (!target.complete(lease)) {
                 lease.close();
             }
-        }));
+        });
         return target;
     }
 

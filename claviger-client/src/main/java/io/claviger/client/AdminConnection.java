@@ -148,6 +148,7 @@ final class AdminConnection implements Connector.Listener {
      * @param form makes the request for its number
      */
     Response ask(LongFunction<Request> form, long limitNanos) throws EndedException {
+        StackReserve.check();
         CompletableFuture<Response> answer = new AnswerFuture<>(connector);
         connector.execute(() -> {
             Ending over = ending;

@@ -1,12 +1,13 @@
 package io.claviger.client;
 
+import io.claviger.spi.CallerDriven;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** The future of an answer. If a single thread of a client waits for it, or for a stage of it, this thread receives the answer itself. */
-final class AnswerFuture<T> extends CompletableFuture<T> {
+final class AnswerFuture<T> extends CompletableFuture<T> implements CallerDriven {
     private final Connector connector;
 
     AnswerFuture(Connector connector) {
@@ -30,6 +31,11 @@ final class AnswerFuture<T> extends CompletableFuture<T> {
     public T join() {
         connector.await(this, Long.MAX_VALUE);
         return super.join();
+    }
+
+    @Override
+    public void noThreadWaits() {
+        connector.readInBackground();
     }
 
     @Override

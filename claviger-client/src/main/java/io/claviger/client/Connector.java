@@ -26,6 +26,9 @@ interface Connector extends AutoCloseable {
      */
     default void await(CompletableFuture<?> future, long limitNanos) {}
 
+    /** Lets a thread other than the callers receive the next answers. */
+    default void readInBackground() {}
+
     /** Starts to connect to a server. Called on the loop. The listener is never called before this method returns. */
     Stream open(ServerAddress server, Listener listener);
 

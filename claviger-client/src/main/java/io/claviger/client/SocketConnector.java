@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * and reads the socket itself.
  *
  * <p><b>Several callers.</b> If several threads wait at once, the {@link BackgroundThread} writes and reads for all of them. Then one frame
- * carries many requests, and no caller has to wait until another one has woken all the others.
+ * carries many requests, and no caller has to wait until another one has woken all the others. It does the same for asynchronous calls.
  *
  * <p><b>The loop.</b> Any thread may run the queued tasks, but only one thread at a time. While a thread runs them, it is on the loop.
  * After a number of tasks it passes the rest to the background thread, so no caller works for the others for ever. With several callers,
@@ -45,7 +45,7 @@ final class SocketConnector implements Connector {
     /** How many threads wait for an answer now. */
     private final AtomicInteger waiting = new AtomicInteger();
 
-    /** How many waits have begun without another one at the same time, since the last that had company. */
+    /** How many waits have begun without another one at the same time, since the background thread was last needed. */
     private final AtomicInteger waitsAlone = new AtomicInteger();
 
     /** Whether the background thread writes and reads for all threads of this client. */
@@ -146,7 +146,11 @@ final class SocketConnector implements Connector {
         boolean alone = waiting.incrementAndGet() == 1;
         try {
             // A virtual thread that blocks on a socket would occupy its carrier thread.
-            chooseReader(alone && !isVirtual(me) && StackReserve.isLeft());
+            if (alone && !isVirtual(me)) {
+                countWaitAlone();
+            } else {
+                readInBackground();
+            }
             var unused = future.whenComplete((value, failure) -> wake(me));
             // Lets a ForkJoinPool start another thread while this one waits. Otherwise waiting threads could block the
             // pool.
@@ -169,21 +173,20 @@ final class SocketConnector implements Connector {
         }
     }
 
-    private void chooseReader(boolean mayBeCaller) {
-        if (!mayBeCaller) {
-            waitsAlone.set(0);
-            share();
-        } else if (shared && waitsAlone.incrementAndGet() > WAITS_ALONE) {
+    /** Counts a wait during which no other thread waits. After enough of them, callers read the socket themselves again. */
+    private void countWaitAlone() {
+        if (shared && waitsAlone.incrementAndGet() > WAITS_ALONE) {
             shared = false;
             if (waiting.get() > 1) {
                 // Another thread has begun to wait meanwhile, and may have seen the old value.
-                share();
+                readInBackground();
             }
         }
     }
 
-    /** Leaves the socket to the background thread. */
-    private void share() {
+    @Override
+    public void readInBackground() {
+        waitsAlone.set(0);
         if (shared) {
             return;
         }
@@ -215,7 +218,7 @@ final class SocketConnector implements Connector {
 
     /** Returns whether a thread is virtual. Java 17 has no method for this. */
     private static boolean isVirtual(Thread thread) {
-        return thread.getClass().getName().contains("VirtualThread");
+        return thread.getClass().getName().endsWith("VirtualThread");
     }
 
     private void wake(Thread thread) {

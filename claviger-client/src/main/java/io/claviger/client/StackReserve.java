@@ -15,16 +15,6 @@ final class StackReserve {
         var unused = use(FRAMES, 1, 2, 3, 4);
     }
 
-    /** Returns whether this thread's stack has room for the work of reading. */
-    static boolean isLeft() {
-        try {
-            check();
-            return true;
-        } catch (StackOverflowError none) {
-            return false;
-        }
-    }
-
     /** Uses stack by recursion. The sums keep the compiler from turning it into a loop. */
     private static long use(int frames, long a, long b, long c, long d) {
         return frames == 0 ? a + b + c + d : use(frames - 1, b, c, d, a + frames) + a;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
+import io.claviger.kv.Value;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.Callbacks;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -130,6 +132,30 @@ class SharedConnectionTest {
                 for (CompletableFuture<Void> done : all) {
                     done.get(10, TimeUnit.SECONDS);
                 }
+            }
+        }
+    }
+
+    /** While the socket is left to a caller, the background thread looks at it only every few milliseconds. */
+    @Test
+    void anAsynchronousCallAfterBlockingOnesReturnsTheSocketToTheBackgroundThread() throws Exception {
+        RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
+        SocketConnector connector = new SocketConnector(config);
+        RemoteBackend backend = new RemoteBackend(config, SystemTime.INSTANCE, connector);
+        backend.open().join();
+        try (LockClient client = LockClient.over(backend)) {
+            List<Supplier<CompletableFuture<?>>> calls = List.of(
+                    () -> client.lock("mixed").acquireAsync().thenAccept(Lease::close),
+                    () -> client.holdersAsync("mixed"),
+                    () -> client.keyValues().putAsync("mixed", Value.text("value")),
+                    () -> client.keyValues().forEachEntryAsync("mixed", entry -> {}));
+            for (Supplier<CompletableFuture<?>> call : calls) {
+                for (int i = 0; i < 50; i++) {
+                    client.lock("mixed").acquire().release();
+                }
+                assertThat(connector.isShared()).isFalse();
+                call.get().get(10, TimeUnit.SECONDS);
+                assertThat(connector.isShared()).isTrue();
             }
         }
     }

@@ -12,6 +12,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the callbacks of users. An exception from a callback goes to the uncaught exception handler of the thread. It
@@ -63,14 +65,23 @@ public final class Callbacks {
             return source;
         }
         CompletableFuture<T> target = new CompletableFuture<>();
-        source.whenComplete((value, failure) -> run(executor, () -> {
+        whenDone(executor, source, (value, failure) -> {
             if (failure == null) {
                 target.complete(value);
             } else {
                 target.completeExceptionally(cause(failure));
             }
-        }));
+        });
         return target;
+    }
+
+    /** Runs a callback on an executor when the future of an asynchronous call is done. */
+    public static <T> void whenDone(
+            Executor executor, CompletableFuture<T> source, BiConsumer<T, @Nullable Throwable> callback) {
+        if (source instanceof CallerDriven driven) {
+            driven.noThreadWaits();
+        }
+        source.whenComplete((value, failure) -> run(executor, () -> callback.accept(value, failure)));
     }
 
     /** Returns the exception that a future failed with. Its dependent stages get it wrapped. */
