@@ -10,8 +10,8 @@ package io.claviger.client;
  * <p>Used by one thread at a time.
  */
 final class Polling {
-    /** The longest time that a caller polls. */
-    static final long LIMIT_NANOS = 50_000;
+    /** The longest time that a caller polls. In a virtual machine, waking the server alone can take half of it. */
+    static final long LIMIT_NANOS = 100_000;
 
     private static final int MAX_PAUSE_WAITS = 1_024;
 
