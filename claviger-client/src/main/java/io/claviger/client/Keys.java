@@ -1,6 +1,10 @@
 package io.claviger.client;
 
 import io.claviger.engine.OwnerKey;
+import java.io.File;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Queue;
@@ -12,7 +16,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class Keys {
     private static final int BLOCK_BYTES = 1_024;
-    private static final SecureRandom RANDOM = new SecureRandom();
+    private static final File DEVICE = new File("/dev/urandom");
 
     /** Shared by all threads, because a virtual thread often needs only one key. */
     private static final Queue<OwnerKey> UNUSED = new ConcurrentLinkedQueue<>();
@@ -29,10 +33,33 @@ final class Keys {
     }
 
     private static void drawBlock() {
-        ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
-        RANDOM.nextBytes(block.array());
+        ByteBuffer block = ByteBuffer.wrap(randomBytes());
         while (block.hasRemaining()) {
             UNUSED.add(new OwnerKey(block.getLong(), block.getLong()));
+        }
+    }
+
+    private static byte[] randomBytes() {
+        byte[] bytes = new byte[BLOCK_BYTES];
+        if (!readDevice(bytes)) {
+            new SecureRandom().nextBytes(bytes);
+        }
+        return bytes;
+    }
+
+    /**
+     * Fills the array from the operating system, and returns whether that worked. {@link SecureRandom} reads the same device, but its first
+     * use takes a tenth of the time of {@code claviger run}.
+     */
+    private static boolean readDevice(byte[] bytes) {
+        // On Windows the path is not absolute. Any user could create a file there.
+        if (!DEVICE.isAbsolute()) {
+            return false;
+        }
+        try (InputStream device = new FileInputStream(DEVICE)) {
+            return device.readNBytes(bytes, 0, bytes.length) == bytes.length;
+        } catch (IOException missing) {
+            return false;
         }
     }
 }
