@@ -16,7 +16,6 @@
 
   <dependencies>
     <dependency>
-      <!-- First on the class path: the class archive lacks some of its classes, so a start opens all jars before it. -->
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
@@ -153,6 +152,13 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
+        <dependencies>
+          <dependency>
+            <groupId>org.ow2.asm</groupId>
+            <artifactId>asm</artifactId>
+            <version>${asm.version}</version>
+          </dependency>
+        </dependencies>
         <executions>
           <execution>
             <!-- First, since copying would overwrite jars that a running server has open; removing them is harmless. -->
@@ -185,6 +191,15 @@
                   <fileset dir="${rootFolder}" includes="LICENSE"/>
                 </copy>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${distribution}/lib"/>
+                <java sourcefile="src/build/UpgradeClasses.java" fork="true" failonerror="true">
+                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
+                  <classpath>
+                    <path refid="maven.plugin.classpath"/>
+                    <pathelement location="${info.picocli:picocli:jar}"/>
+                  </classpath>
+                  <arg value="${info.picocli:picocli:jar}"/>
+                  <arg value="${distribution}/lib/picocli-${picocli.version}.jar"/>
+                </java>
                 <chmod file="${distribution}/bin/claviger" perm="755"/>
                 <chmod file="${distribution}/lib/make-archive" perm="755"/>
                 <symlink link="${distribution}/bin/tcpnetlock_server" resource="claviger"/>

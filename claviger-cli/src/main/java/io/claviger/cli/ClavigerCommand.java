@@ -105,9 +105,10 @@ final class ClavigerCommand extends GroupCommand {
 
     /** Runs {@code claviger} and returns the exit status. */
     static int run(String... args) {
-        // No option needs these converters or Groovy's closures, and picocli's search for them slows the start.
+        // No option needs Groovy's closures, or the converters that picocli finds by reflection. The search slows the
+        // start.
         System.setProperty("picocli.disable.closures", "true");
-        System.setProperty("picocli.converters.excludes", "java\\.(sql|time)\\..*");
+        System.setProperty("picocli.converters.excludes", ".*");
         // picocli reads the declarations of a command by reflection. To do so for all commands would double the time of
         // a start.
         String name = args.length == 0

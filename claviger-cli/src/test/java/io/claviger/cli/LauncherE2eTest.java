@@ -143,7 +143,10 @@ class LauncherE2eTest {
     private static void assertArchiveIsUsed(Path home) throws Exception {
         Program.Result result = run(home, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "claviger", "--version")
                 .await();
-        assertThat(result.out()).contains("picocli.CommandLine source: shared objects file");
+        // The second class implements an interface of picocli. It is archived only if the build has converted picocli.
+        assertThat(result.out())
+                .contains("picocli.CommandLine source: shared objects file")
+                .contains("io.claviger.cli.options.OptionSources source: shared objects file");
     }
 
     @Test

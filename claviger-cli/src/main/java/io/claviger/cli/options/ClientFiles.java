@@ -25,11 +25,14 @@ public final class ClientFiles {
     /** Matches the URLs of locks that need neither TLS nor a password. */
     private static final String NO_SERVER = "(dynamodb|claviger\\+unix):.*";
 
-    private final List<Path> folders;
+    private final List<Path> paths;
     private @Nullable List<Map<String, Value>> files;
 
     ClientFiles(List<Path> folders) {
-        this.folders = folders;
+        this.paths = folders.stream()
+                .map(folder -> folder.resolve(NAME))
+                .filter(Files::exists)
+                .toList();
     }
 
     /**
@@ -39,6 +42,9 @@ public final class ClientFiles {
      */
     @Nullable
     Value find(OptionSpec option, Function<OptionSpec, Optional<String>> given) {
+        if (paths.isEmpty()) {
+            return null;
+        }
         List<OptionSpec> connection = ofConnection(option.command());
         if (!connection.contains(option)
                 || given.apply(option.command().findOption(URL))
@@ -74,10 +80,7 @@ public final class ClientFiles {
 
     private List<Map<String, Value>> files(List<OptionSpec> options) {
         if (files == null) {
-            // ConfigFile loads the YAML library, so it is used only if there is a file.
-            files = folders.stream()
-                    .map(folder -> folder.resolve(NAME))
-                    .filter(Files::exists)
+            files = paths.stream()
                     .map(file -> ConfigFile.readOptions(file.toString(), options))
                     .toList();
         }

@@ -5,6 +5,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Converts the texts of options into values. All messages name the text and an example. */
@@ -15,14 +16,16 @@ public final class Converters {
     private Converters() {}
 
     public static void register(CommandLine line) {
-        line.registerConverter(boolean.class, Converters::flag);
-        line.registerConverter(Boolean.class, Converters::flag);
-        line.registerConverter(int.class, Converters::count);
-        line.registerConverter(Integer.class, Converters::count);
-        line.registerConverter(long.class, Converters::number);
-        line.registerConverter(Long.class, Converters::number);
+        register(line, boolean.class, Boolean.class, Converters::flag);
+        register(line, int.class, Integer.class, Converters::count);
+        register(line, long.class, Long.class, Converters::number);
         line.registerConverter(Duration.class, Converters::duration);
         line.registerConverter(Path.class, Converters::path);
+    }
+
+    private static <T> void register(
+            CommandLine line, Class<T> primitive, Class<T> boxed, ITypeConverter<T> converter) {
+        line.registerConverter(primitive, converter).registerConverter(boxed, converter);
     }
 
     private static boolean flag(String text) {
