@@ -13,9 +13,13 @@ final class Polling {
     /** The longest time that a caller polls. In a virtual machine, waking the server alone can take half of it. */
     static final long LIMIT_NANOS = 100_000;
 
+    private static final int MIN_PAUSE_WAITS = 4;
     private static final int MAX_PAUSE_WAITS = 1_024;
 
-    /** The length of the last pause. Each poll without an answer doubles it, and each with an answer halves it. */
+    /** A poll without an answer wastes far more time than one with an answer saves. So the pause shrinks only by this part. */
+    private static final int SHRINK_PART = 32;
+
+    /** The length of the last pause. Each poll without an answer doubles it, and each with an answer shrinks it. */
     private int pauseWaits;
 
     private int waitsUntilPoll;
@@ -30,9 +34,9 @@ final class Polling {
         if (waitsUntilPoll > 0) {
             waitsUntilPoll--;
         } else if (nanos < LIMIT_NANOS) {
-            pauseWaits /= 2;
+            pauseWaits = Math.max(0, pauseWaits - 1 - pauseWaits / SHRINK_PART);
         } else {
-            pauseWaits = Math.min(2 * pauseWaits + 1, MAX_PAUSE_WAITS);
+            pauseWaits = Math.min(2 * pauseWaits + MIN_PAUSE_WAITS, MAX_PAUSE_WAITS);
             waitsUntilPoll = pauseWaits;
         }
     }

@@ -225,6 +225,7 @@ final class SocketStream implements Connector.Stream {
      *
      * @return whether this thread was the reader
      */
+    @SuppressWarnings("ThreadPriorityCheck") // Only the speed depends on the yield.
     boolean readFor(CompletableFuture<?> future, long limitNanos) {
         Reader me = Reader.begin();
         if (transport == null || ended || !reader.compareAndSet(null, me)) {
@@ -242,6 +243,9 @@ final class SocketStream implements Connector.Stream {
                 if (waitedNanos >= polling.allowedNanos()) {
                     // 0 would mean no timeout.
                     waiting.select(key -> {}, Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos - waitedNanos)));
+                } else if (waitedNanos > 0) {
+                    // A server on this host may be waiting for the core on which this thread polls.
+                    Thread.yield();
                 }
                 receive();
                 waitedNanos = System.nanoTime() - me.sinceNanos();

@@ -21,14 +21,23 @@ class PollingTest {
     }
 
     @Test
-    void oneSlowAnswer_pausesForOneWait() {
+    void oneSlowAnswer_pausesForFourWaits() {
         pollsIn(1, SLOW_NANOS);
-        assertThat(pollsIn(100, FAST_NANOS)).isEqualTo(99);
+        assertThat(pollsIn(100, FAST_NANOS)).isEqualTo(96);
     }
 
     @Test
     void withASlowServer_oneWaitInAThousandPolls() {
         assertThat(pollsIn(100_000, SLOW_NANOS)).isBetween(90, 110);
+    }
+
+    @Test
+    void ifOnePollInTenFails_fewWaitsPoll() {
+        int polls = 0;
+        for (int i = 0; i < 100_000; i++) {
+            polls += pollsIn(1, polls % 10 == 9 ? SLOW_NANOS : FAST_NANOS);
+        }
+        assertThat(polls).isLessThan(2_000);
     }
 
     @Test
