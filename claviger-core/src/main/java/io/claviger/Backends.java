@@ -16,7 +16,9 @@ final class Backends {
         LockBackendProvider provider = colon < 0 ? null : providers.get(uri.substring(0, colon));
         if (provider == null) {
             throw new IllegalArgumentException("no backend for '" + uri + "': a URI begins with one of "
-                    + String.join(", ", providers.keySet()) + " and a colon. For a server, write claviger://HOST");
+                    + String.join(", ", providers.keySet())
+                    + " and a colon. For a server, write claviger://HOST and add"
+                    + " the artifact claviger-client. For dynamodb:TABLE, add claviger-dynamodb");
         }
         return new BackendClient(provider.open(uri.substring(colon + 1)));
     }

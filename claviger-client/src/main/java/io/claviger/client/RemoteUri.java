@@ -51,6 +51,10 @@ final class RemoteUri {
         if (hosts.isEmpty()) {
             throw new IllegalArgumentException("'" + uri + "' names no host: " + FORM);
         }
+        if (hosts.startsWith("/")) {
+            throw new IllegalArgumentException(
+                    "'" + uri + "' names no host. For a socket, write " + SOCKET_SCHEME + ":" + hosts);
+        }
         List<ServerAddress> servers = new ArrayList<>();
         for (String host : hosts.split(",", -1)) {
             servers.add(ServerAddress.parse(host));

@@ -58,6 +58,7 @@ class RemoteConfigTest {
             claviger:h                            | claviger://
             claviger://                           | names no host
             claviger:///                          | names no host
+            claviger:///run/socket                | claviger+unix:/run/socket
             claviger://h,                         | no host name
             claviger://h h                        | no host name
             claviger://user@h                     | no host name
