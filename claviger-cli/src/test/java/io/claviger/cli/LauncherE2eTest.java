@@ -170,6 +170,14 @@ class LauncherE2eTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, ls", "CLAVIGER_JAVA_OPTS, -XX:+UseG1GC, serve"})
+    void theUsersCollectorReplacesOurs(String variable, String option, String command) throws Exception {
+        Program.Result result = run(HOME, Map.of(variable, option), "claviger", command, "--help")
+                .await();
+        assertThat(result.status()).as(result.err()).isZero();
+    }
+
     @Test
     void worksWithACdpath() throws Exception {
         Program.Result result = Program.start(
