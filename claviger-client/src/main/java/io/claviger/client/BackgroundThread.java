@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.UnavailableException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.CancelledKeyException;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A daemon thread, shared by all clients of this JVM. It writes and reads for a client while several of the client's threads wait for
@@ -27,6 +29,8 @@ final class BackgroundThread {
 
     static final long LOOK_NANOS = 1_000_000 * LOOK_MILLIS;
 
+    private static volatile @Nullable BackgroundThread instance;
+
     private final Selector selector = openSelector();
     private final Queue<Runnable> actions = new ConcurrentLinkedQueue<>();
 
@@ -40,13 +44,21 @@ final class BackgroundThread {
         thread.start();
     }
 
-    /** Starts the thread when the first client needs it. */
-    private static final class Holder {
-        static final BackgroundThread INSTANCE = new BackgroundThread();
+    /**
+     * Returns the only instance. The first call starts the thread.
+     *
+     * @throws UnavailableException if the process cannot open more files. The next call tries again
+     */
+    static BackgroundThread instance() {
+        BackgroundThread known = instance;
+        return known != null ? known : start();
     }
 
-    static BackgroundThread instance() {
-        return Holder.INSTANCE;
+    private static synchronized BackgroundThread start() {
+        if (instance == null) {
+            instance = new BackgroundThread();
+        }
+        return instance;
     }
 
     static boolean isCurrent() {
@@ -120,6 +132,8 @@ final class BackgroundThread {
     }
 
     private void awaitWork() throws IOException {
+        // An application may interrupt all threads of a group. While the flag is set, this thread could not sleep.
+        var unused = Thread.interrupted();
         if (selector.keys().isEmpty()) {
             // A JVM that exits waits 0.3 s for threads in native code, such as that of a selector.
             LockSupport.park(this);
@@ -182,7 +196,7 @@ final class BackgroundThread {
         try {
             return Selector.open();
         } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            throw new UnavailableException("this process cannot open a connection: " + failed.getMessage());
         }
     }
 }

@@ -58,7 +58,7 @@ final class Keys {
         }
         try (InputStream device = new FileInputStream(DEVICE)) {
             return device.readNBytes(bytes, 0, bytes.length) == bytes.length;
-        } catch (IOException missing) {
+        } catch (IOException | SecurityException unreadable) {
             return false;
         }
     }

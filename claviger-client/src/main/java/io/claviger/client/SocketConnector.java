@@ -58,9 +58,12 @@ final class SocketConnector implements Connector {
      * Creates a connector that is not connected yet.
      *
      * @throws IllegalArgumentException if a TLS file cannot be used
+     * @throws io.claviger.UnavailableException if the process cannot open more files
      */
     SocketConnector(RemoteConfig config) {
         this.tls = config.tls().map(ClientTls::context).orElse(null);
+        // Now, so that a failure of its start reaches the caller of connect.
+        var unused = BackgroundThread.instance();
     }
 
     // ------------------------------------------------------------------------------------------ the loop

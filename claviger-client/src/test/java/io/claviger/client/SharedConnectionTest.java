@@ -160,6 +160,20 @@ class SharedConnectionTest {
         }
     }
 
+    /** An interrupted thread cannot sleep, so it would occupy a core. */
+    @Test
+    void theBackgroundThreadForgetsAnInterrupt() throws Exception {
+        BackgroundThread background = BackgroundThread.instance();
+        CompletableFuture<Thread> thread = new CompletableFuture<>();
+        background.execute(() -> thread.complete(Thread.currentThread()));
+        thread.get(10, TimeUnit.SECONDS).interrupt();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+        while (thread.get().isInterrupted()) {
+            assertThat(System.nanoTime() - deadline).isNegative();
+            connect().close();
+        }
+    }
+
     @Test
     void anInterruptedThreadClosesTheClientLikeAnyOther() throws Exception {
         try (LockClient rival = connect()) {
