@@ -32,10 +32,10 @@ class PollingTest {
     }
 
     @Test
-    void ifOnePollInTenFails_fewWaitsPoll() {
+    void ifOnePollInFourFails_fewWaitsPoll() {
         int polls = 0;
         for (int i = 0; i < 100_000; i++) {
-            polls += pollsIn(1, polls % 10 == 9 ? SLOW_NANOS : FAST_NANOS);
+            polls += pollsIn(1, polls % 4 == 3 ? SLOW_NANOS : FAST_NANOS);
         }
         assertThat(polls).isLessThan(2_000);
     }
