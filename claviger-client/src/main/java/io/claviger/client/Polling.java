@@ -16,7 +16,7 @@ final class Polling {
     private static final int MIN_PAUSE_WAITS = 4;
     private static final int MAX_PAUSE_WAITS = 1_024;
 
-    /** A poll without an answer wastes far more time than one with an answer saves. So the pause shrinks only by this part. */
+    /** A poll without an answer wastes far more time than one with an answer saves. So an answer shortens the pause only by 1/32. */
     private static final int SHRINK_PART = 32;
 
     /** The length of the last pause. Each poll without an answer doubles it, and each with an answer shrinks it. */

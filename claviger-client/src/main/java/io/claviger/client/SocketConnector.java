@@ -62,7 +62,7 @@ final class SocketConnector implements Connector {
      */
     SocketConnector(RemoteConfig config) {
         this.tls = config.tls().map(ClientTls::context).orElse(null);
-        // Now, so that a failure of its start reaches the caller of connect.
+        // Starts the background thread here, so that the caller of connect learns if it cannot start.
         var unused = BackgroundThread.instance();
     }
 
