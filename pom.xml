@@ -95,9 +95,9 @@
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssX</maven.build.timestamp.format>
     <!-- Tests end before the better compiler and collector pay off. Jacoco adds to this in the module that measures coverage. -->
-    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
-    <!-- Many tests mostly wait. Two modules are built at a time, see .mvn/maven.config. -->
-    <test.jvms>2</test.jvms>
+    <argLine>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=3 -XX:+UseSerialGC</argLine>
+    <!-- Each JVM loads and compiles the libraries anew. Only modules with long tests have more than one. -->
+    <test.jvms>1</test.jvms>
   </properties>
 
   <dependencyManagement>
@@ -459,6 +459,7 @@
         <claviger.effort>5</claviger.effort>
         <errorprone.options.of.tests>${errorprone.options}</errorprone.options.of.tests>
         <excludedGroups/>
+        <test.jvms>2</test.jvms>
       </properties>
       <modules>
         <!-- Its driver for browsers has 190 MB, which the usual build does not need. -->

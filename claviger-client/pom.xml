@@ -16,6 +16,7 @@
 
   <properties>
     <module.name>io.claviger.client</module.name>
+    <test.jvms>3</test.jvms>
   </properties>
 
   <dependencies>

@@ -16,6 +16,7 @@
 
   <properties>
     <module.name>io.claviger.dynamodb</module.name>
+    <test.jvms>2</test.jvms>
   </properties>
 
   <dependencies>

@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import io.claviger.cli.output.Version;
 import io.claviger.cli.process.TestProcesses;
+import io.claviger.cli.process.ToolProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,8 +12,6 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -49,31 +48,10 @@ final class Program implements AutoCloseable {
         return start(environment, command(name, args));
     }
 
-    /**
-     * Returns the command line that starts {@link Main} under a program name.
-     *
-     * <p>Maven runs these tests on the distribution, whose class archive halves the time of a start. Without a
-     * distribution, the process uses the class path of this JVM.
-     */
+    /** Returns the command line that starts {@link Main} under a program name. */
     static List<String> command(String name, String... args) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-D" + Version.NAME_PROPERTY + "=" + name));
-        String distribution = System.getProperty("claviger.distribution");
-        if (distribution == null) {
-            command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-        } else {
-            Path lib = Path.of(distribution, "lib");
-            command.add("-XX:SharedArchiveFile=" + lib.resolve("claviger.jsa"));
-            command.addAll(List.of(
-                    "-Xlog:cds*=off",
-                    "-cp",
-                    lib.resolve("claviger-cli-" + Version.current() + ".jar").toString()));
-        }
-        command.add(Main.class.getName());
-        command.addAll(List.of(args));
+        List<String> command = ToolProcess.command(Main.class, args);
+        command.add(1, "-D" + Version.NAME_PROPERTY + "=" + name);
         return command;
     }
 

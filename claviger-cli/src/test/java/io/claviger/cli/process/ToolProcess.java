@@ -2,6 +2,8 @@ package io.claviger.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.cli.output.Version;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,11 +32,31 @@ public final class ToolProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                tool.getName()));
+                "-XX:CompileThresholdScaling=10",
+                "-XX:+UseSerialGC"));
+        command.addAll(classOptions());
+        command.add(tool.getName());
         command.addAll(List.of(args));
         return command;
+    }
+
+    /**
+     * Returns the options that tell a JVM where the classes are. Maven runs these tests on the distribution, whose class
+     * archive halves the time of a start. Without a distribution, the process uses the class path of this JVM.
+     */
+    private static List<String> classOptions() {
+        String distribution = System.getProperty("claviger.distribution");
+        if (distribution == null) {
+            return List.of("-cp", System.getProperty("java.class.path"));
+        }
+        Path lib = Path.of(distribution, "lib");
+        Path jar = lib.resolve("claviger-cli-" + Version.current() + ".jar");
+        Path tests = Path.of(System.getProperty("claviger.root"), "claviger-cli", "target", "test-classes");
+        return List.of(
+                "-XX:SharedArchiveFile=" + lib.resolve("claviger.jsa"),
+                "-Xlog:cds*=off",
+                "-cp",
+                jar + File.pathSeparator + tests);
     }
 
     /** Starts a tool. The files with its output are in the directory. */
