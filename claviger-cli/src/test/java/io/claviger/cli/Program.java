@@ -147,9 +147,8 @@ final class Program implements AutoCloseable {
 
     private static void copy(InputStream from, StringWriter to) {
         try (InputStreamReader reader = new InputStreamReader(from, StandardCharsets.UTF_8)) {
-            for (int c = reader.read(); c >= 0; c = reader.read()) {
-                to.write(c);
-            }
+            // In the pieces that the program writes, so that a test does not see half a line.
+            reader.transferTo(to);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
