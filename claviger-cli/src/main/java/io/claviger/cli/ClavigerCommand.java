@@ -11,7 +11,6 @@ import io.claviger.cli.admin.TopCommand;
 import io.claviger.cli.admin.UnlockCommand;
 import io.claviger.cli.admin.WhyCommand;
 import io.claviger.cli.certs.CertsCommand;
-import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.ConnectionHelp;
@@ -20,7 +19,9 @@ import io.claviger.cli.doctor.DoctorCommand;
 import io.claviger.cli.kv.KvCommand;
 import io.claviger.cli.options.ArgumentRules;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.Declarations;
 import io.claviger.cli.options.EnvironmentNames;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
@@ -37,15 +38,12 @@ import java.lang.reflect.Constructor;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
-import picocli.CommandLine.IFactory;
-import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
@@ -60,9 +58,10 @@ import picocli.CommandLine.RunLast;
             "  claviger ls                            see who holds which lock",
             ""
         },
-        versionProvider = ClavigerCommand.VersionLine.class,
-        customSynopsis = "claviger COMMAND")
+        usage = "claviger COMMAND")
 final class ClavigerCommand extends GroupCommand {
+    private static final String VERSION = "--version";
+
     /** The sub-commands, in the order of the help. */
     private static final List<Map.Entry<String, Class<?>>> COMMANDS = List.of(
             Map.entry("run", RunCommand.class),
@@ -91,34 +90,24 @@ final class ClavigerCommand extends GroupCommand {
     /** The sub-commands that look at all others. */
     private static final Set<String> NEED_ALL = Set.of("completion", "doctor", "help");
 
-    @SuppressWarnings({"UnusedVariable", "unused"}) // picocli reads this field.
-    @Option(names = "--version", versionHelp = true, description = "print the version")
-    private boolean version;
-
-    /** Provides the line that {@code --version} prints. */
-    static final class VersionLine implements IVersionProvider {
-        @Override
-        public String[] getVersion() {
-            return new String[] {"claviger " + Version.current()};
-        }
-    }
-
     /** Runs {@code claviger} and returns the exit status. */
     static int run(String... args) {
         // No option needs Groovy's closures, or the converters that picocli finds by reflection. The search slows the
         // start.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", ".*");
-        // picocli reads the declarations of a command by reflection. To do so for all commands would double the time of
-        // a start.
-        String name = args.length == 0
-                ? ""
-                : ArgumentRules.commandFirst(List.of(args)).get(0);
-        List<Map.Entry<String, Class<?>>> named = COMMANDS.stream()
-                .filter(command -> command.getKey().equals(name) && !NEED_ALL.contains(name))
-                .toList();
-        return commandLine(CliContext.ofProcess(), named.isEmpty() ? COMMANDS : named)
-                .execute(args);
+        return commandLine(CliContext.ofProcess(), commandsFor(List.of(args))).execute(args);
+    }
+
+    /** Returns the sub-commands that the arguments need. Reading the declarations of all would slow each start. */
+    private static List<Map.Entry<String, Class<?>>> commandsFor(List<String> args) {
+        String name = args.isEmpty() ? "" : ArgumentRules.commandFirst(args).get(0);
+        for (Map.Entry<String, Class<?>> command : COMMANDS) {
+            if (command.getKey().equals(name) && !NEED_ALL.contains(name)) {
+                return List.of(command);
+            }
+        }
+        return args.equals(List.of(VERSION)) ? List.of() : COMMANDS;
     }
 
     static CommandLine commandLine(CliContext context) {
@@ -126,11 +115,18 @@ final class ClavigerCommand extends GroupCommand {
     }
 
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {
-        IFactory factory = new Factory(context);
-        CommandLine claviger = new CommandLine(new ClavigerCommand(), factory);
-        commands.forEach(
-                command -> claviger.addSubcommand(command.getKey(), new CommandLine(command.getValue(), factory)));
-        complete(claviger.getCommandSpec(), new ArgumentRules());
+        Function<Class<?>, Object> factory = type -> create(type, context);
+        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory)
+                .versionProvider(() -> new String[] {"claviger " + Version.current()})
+                .addOption(OptionSpec.builder(VERSION).versionHelp(true).build());
+        CommandLine claviger = new CommandLine(root);
+        for (Map.Entry<String, Class<?>> command : commands) {
+            Class<?> type = command.getValue();
+            // HelpCommand is picocli's, with picocli's annotations.
+            Object declared = type == HelpCommand.class ? type : Declarations.ofCommand(type, factory);
+            claviger.addSubcommand(command.getKey(), declared);
+        }
+        complete(root, new ArgumentRules());
         Converters.register(claviger);
         OptionSources sources = new OptionSources(context.environment(), context.folders());
         UsageErrors errors = new UsageErrors(sources);
@@ -175,16 +171,14 @@ final class ClavigerCommand extends GroupCommand {
         command.subcommands().values().forEach(sub -> complete(sub.getCommandSpec(), rules));
     }
 
-    /** Creates the command objects. Most of them need the {@link CliContext}. */
-    private record Factory(CliContext context) implements IFactory {
-        @Override
-        public <K> K create(Class<K> type) throws Exception {
-            if (!CliCommand.class.isAssignableFrom(type)) {
-                return CommandLine.defaultFactory().create(type);
-            }
-            Constructor<K> constructor = type.getDeclaredConstructor(CliContext.class);
+    /** Creates the object of a command. Most commands need the {@link CliContext}. */
+    private static Object create(Class<?> type, CliContext context) {
+        try {
+            Constructor<?> constructor = type.getDeclaredConstructors()[0];
             constructor.setAccessible(true);
-            return constructor.newInstance(context);
+            return constructor.getParameterCount() == 0 ? constructor.newInstance() : constructor.newInstance(context);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot create " + type, e);
         }
     }
 

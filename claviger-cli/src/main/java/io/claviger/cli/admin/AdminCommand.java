@@ -5,13 +5,13 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteAdmin;
-import picocli.CommandLine.Mixin;
 
 /** Base class of the commands that inspect or administer a server. */
 abstract class AdminCommand extends CliCommand {
-    @Mixin
+    @OptionGroup
     final ConnectionOptions connection = new ConnectionOptions();
 
     AdminCommand(CliContext context) {

@@ -1,22 +1,22 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger cluster add}: adds a node to a cluster. */
 @Command(
         name = "add",
         header = {"Add a node to the cluster.", ""},
-        customSynopsis = "claviger cluster add [options] NODE=HOST:PORT",
+        usage = "claviger cluster add [options] NODE=HOST:PORT",
         description = "Start the node first, with all nodes in its --cluster, also itself.")
 @SuppressWarnings("unused") // picocli sets this field by reflection.
 final class ClusterAddCommand extends NodesCommand {
-    @Parameters(paramLabel = "NODE=HOST:PORT", description = "The node, and its address for the other nodes.")
+    @Argument(label = "NODE=HOST:PORT")
     private String node = "";
 
     ClusterAddCommand(CliContext context) {

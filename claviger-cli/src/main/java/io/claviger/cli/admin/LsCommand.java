@@ -2,6 +2,9 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
@@ -10,9 +13,6 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger ls}: lists the locks in use. */
 @Command(
@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "  claviger ls db/    those whose names begin with db/",
             ""
         },
-        customSynopsis = "claviger ls [options] [PREFIX]")
+        usage = "claviger ls [options] [PREFIX]")
 public final class LsCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("NAME", Align.CUT),
@@ -32,10 +32,10 @@ public final class LsCommand extends AdminCommand {
             new Column("HELD FOR", Align.RIGHT),
             new Column("WAITERS", Align.RIGHT));
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Parameters(arity = "0..1", paramLabel = "PREFIX")
+    @Argument(label = "PREFIX", optional = true)
     private String prefix = "";
 
     LsCommand(CliContext context) {

@@ -2,6 +2,8 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.run.LockSelection;
@@ -9,15 +11,13 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Report;
 import java.util.List;
 import java.util.Optional;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** Base class of the commands that show one lock. Their JSON output is the same. */
 abstract class OneLockCommand extends AdminCommand {
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Parameters(paramLabel = "NAME")
+    @Argument(label = "NAME")
     private String lock = "";
 
     OneLockCommand(CliContext context) {

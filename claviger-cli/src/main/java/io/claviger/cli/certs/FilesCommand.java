@@ -4,13 +4,13 @@ import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Optional;
-import picocli.CommandLine.Option;
 
 /** Base class of the commands that write certificates. */
 @CommandLineOnly
@@ -22,7 +22,7 @@ abstract class FilesCommand extends CliCommand {
 
     static final String SERVER = "server.pem";
 
-    @Option(names = "--dir", paramLabel = "DIR", description = "the folder for the files (default: ~/.config/claviger)")
+    @Option(name = "--dir", label = "DIR", description = "the folder for the files (default: ~/.config/claviger)")
     private Optional<Path> directory = Optional.empty();
 
     FilesCommand(CliContext context) {

@@ -22,9 +22,6 @@ import picocli.CommandLine.Model.OptionSpec;
  * <p>The rules change the arguments of a command before picocli reads them.
  */
 public final class ArgumentRules implements IParameterPreprocessor {
-    /** The arity of a flag in its declaration. This class adds the value if it is missing. */
-    public static final String FLAG = "1";
-
     /** The only flag that is useful before the name of a command. */
     private static final String FLAG_BEFORE_COMMAND = "--tls";
 

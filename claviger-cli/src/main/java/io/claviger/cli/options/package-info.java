@@ -1,5 +1,6 @@
 /**
- * Reads options from the command line, the environment and configuration files, and explains wrong ones. Start with
+ * Declares commands and their options. Reads options from the command line, the environment and configuration files,
+ * and explains wrong ones. Start with {@link io.claviger.cli.options.Declarations} and
  * {@link io.claviger.cli.options.OptionSources}.
  */
 @NullMarked

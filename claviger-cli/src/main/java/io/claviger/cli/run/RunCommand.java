@@ -7,8 +7,13 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Durations;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
@@ -18,10 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger run}: runs a command under one or more locks. */
 @Command(
@@ -35,8 +36,7 @@ import picocli.CommandLine.Parameters;
             "                                        once per night, from cron on every host",
             ""
         },
-        customSynopsis = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
-        optionListHeading = "If the lock is lost",
+        usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
         description = {
             "Several names take several locks: all or none.",
             "",
@@ -52,6 +52,7 @@ import picocli.CommandLine.Parameters;
             "Exit status: that of COMMAND, or 122 lock lost, 123 not granted, 125 no server,",
             "126 COMMAND cannot be executed, 127 COMMAND not found."
         })
+@Heading("If the lock is lost")
 public final class RunCommand extends CliCommand {
     private static final String SEPARATOR = "--";
 
@@ -60,16 +61,16 @@ public final class RunCommand extends CliCommand {
      */
     private static final String PASSWORD_VARIABLE = "CLAVIGER_PASSWORD";
 
-    @Mixin
+    @OptionGroup
     private final LockingOptions locking = new LockingOptions();
 
-    @Mixin
+    @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
 
-    @Option(names = "--grace", paramLabel = "5s", description = "how long COMMAND may take to end, before it is killed")
+    @Option(name = "--grace", label = "5s", description = "how long COMMAND may take to end, before it is killed")
     private Duration grace = Duration.ofSeconds(5);
 
-    @Parameters(arity = "0..*", paramLabel = "NAME")
+    @Argument(label = "NAME", optional = true)
     private List<String> words = List.of();
 
     RunCommand(CliContext context) {

@@ -3,6 +3,7 @@ package io.claviger.cli.table;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
@@ -10,15 +11,15 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** Base class of the {@code claviger table} commands. Connects to DynamoDB. */
-@Command(
-        description = "The AWS credentials come from the usual places: variables, profile or role.",
-        footer = "Exit status: 0 done, 1 refused or no such table, 125 no answer from DynamoDB.")
 abstract class TableAction extends CliCommand {
-    @Mixin
+    /** Lines of the help. */
+    static final String CREDENTIALS = "The AWS credentials come from the usual places: variables, profile or role.";
+
+    static final String EXIT_STATUS = "Exit status: 0 done, 1 refused or no such table, 125 no answer from DynamoDB.";
+
+    @OptionGroup
     private final TableServiceOptions service = new TableServiceOptions();
 
     TableAction(CliContext context) {

@@ -1,16 +1,15 @@
 package io.claviger.cli.table;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.ArgumentRules;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableCreation;
 import io.claviger.dynamodb.TableOptions;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger table create}: creates a DynamoDB table for locks, or completes an existing one. */
 @Command(
@@ -22,28 +21,20 @@ import picocli.CommandLine.Parameters;
             "  claviger table create agents --layout dynalock    to share it with dynalock",
             ""
         },
-        customSynopsis = "claviger table create [options] TABLE",
-        description = "The table is billed by the request. If it exists, it gets the settings that are missing.")
+        usage = "claviger table create [options] TABLE",
+        description = "The table is billed by the request. If it exists, it gets the settings that are missing.",
+        footer = TableAction.EXIT_STATUS)
 final class TableCreateCommand extends TableAction {
-    @Option(
-            names = "--layout",
-            paramLabel = "native",
-            description = "or lynk, dynalock: to share it with these clients")
+    @Option(name = "--layout", label = "native", description = "or lynk, dynalock: to share it with these clients")
     private DynamoLayout layout = DynamoLayout.NATIVE;
 
-    @Option(
-            names = "--point-in-time-recovery",
-            arity = ArgumentRules.FLAG,
-            description = "keep all changes for 35 days. This costs extra")
+    @Option(name = "--point-in-time-recovery", description = "keep all changes for 35 days. This costs extra")
     private boolean recovery;
 
-    @Option(
-            names = "--deletion-protection",
-            arity = ArgumentRules.FLAG,
-            description = "the table cannot be deleted until this is off")
+    @Option(name = "--deletion-protection", description = "the table cannot be deleted until this is off")
     private boolean protection;
 
-    @Parameters(paramLabel = "TABLE")
+    @Argument(label = "TABLE")
     private String table = "";
 
     TableCreateCommand(CliContext context) {
