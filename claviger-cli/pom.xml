@@ -161,19 +161,6 @@
         </dependencies>
         <executions>
           <execution>
-            <!-- First, since copying would overwrite jars that a running server has open; removing them is harmless. -->
-            <id>remove-distribution</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <target>
-                <delete dir="${distribution}"/>
-              </target>
-            </configuration>
-          </execution>
-          <execution>
             <id>distribution</id>
             <phase>package</phase>
             <goals>
@@ -181,62 +168,8 @@
             </goals>
             <configuration>
               <target>
-                <copy todir="${distribution}">
-                  <fileset dir="src/dist"/>
-                  <filterset>
-                    <filter token="VERSION" value="${project.version}"/>
-                  </filterset>
-                </copy>
-                <copy todir="${distribution}">
-                  <fileset dir="${rootFolder}" includes="LICENSE"/>
-                </copy>
-                <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${distribution}/lib"/>
-                <java sourcefile="src/build/UpgradeClasses.java" fork="true" failonerror="true">
-                  <jvmarg value="-XX:TieredStopAtLevel=1"/>
-                  <classpath>
-                    <path refid="maven.plugin.classpath"/>
-                    <pathelement location="${info.picocli:picocli:jar}"/>
-                  </classpath>
-                  <arg value="${info.picocli:picocli:jar}"/>
-                  <arg value="${distribution}/lib/picocli-${picocli.version}.jar"/>
-                </java>
-                <chmod file="${distribution}/bin/claviger" perm="755"/>
-                <chmod file="${distribution}/lib/make-archive" perm="755"/>
-                <symlink link="${distribution}/bin/tcpnetlock_server" resource="claviger"/>
-                <symlink link="${distribution}/bin/tcpnetlock_do" resource="claviger"/>
-                <symlink link="${distribution}/bin/tcpnetlock_client" resource="claviger"/>
-                <symlink link="${distribution}/bin/lynk" resource="claviger"/>
-                <symlink link="${distribution}/bin/ldlm-server" resource="claviger"/>
-                <symlink link="${distribution}/bin/ldlm-lock" resource="claviger"/>
-                <exec executable="${distribution}/lib/make-archive" failonerror="true">
-                  <env key="JAVA_HOME" value="${java.home}"/>
-                </exec>
-                <mkdir dir="${distribution}/share"/>
-                <exec executable="${distribution}/bin/claviger" output="${distribution}/share/claviger-completion.bash"
-                      logError="true" failonerror="true">
-                  <env key="JAVA_HOME" value="${java.home}"/>
-                  <arg value="completion"/>
-                </exec>
-                <!-- ./claviger compares the sources with this time. -->
-                <touch file="${distribution}/.built" datetime="${buildStarted}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
+                <ant antfile="src/build/distribution.xml" inheritRefs="true"/>
               </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>libraries</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <outputDirectory>${distribution}/lib</outputDirectory>
-              <includeScope>runtime</includeScope>
             </configuration>
           </execution>
         </executions>

@@ -1,0 +1,77 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- Makes the distribution: the jars, the launcher and the class archives. Maven calls it, with its properties. -->
+<project default="distribution">
+  <union id="jars">
+    <restrict>
+      <path refid="maven.runtime.classpath"/>
+      <type type="file"/>
+    </restrict>
+    <file file="${project.build.directory}/${project.artifactId}-${project.version}.jar"/>
+  </union>
+
+  <!-- The class archives take half a minute, so a distribution stays while its inputs are the same. -->
+  <target name="compare">
+    <!-- One file, because Ant would write a checksum beside each of several. -->
+    <concat destfile="${project.build.directory}/inputs" binary="true">
+      <resources refid="jars"/>
+      <fileset dir="src" includes="dist/**,build/**"/>
+      <file file="${rootFolder}/LICENSE"/>
+    </concat>
+    <checksum file="${project.build.directory}/inputs" algorithm="SHA-256" property="checksum"/>
+    <delete file="${project.build.directory}/inputs"/>
+    <property name="inputs" value="${checksum} ${java.runtime.version} ${java.home} ${distribution}"/>
+    <condition property="unchanged">
+      <and>
+        <available file="${distribution}/lib/claviger.jsa.for"/>
+        <resourcecontains resource="${distribution}/.built" substring="${inputs}"/>
+      </and>
+    </condition>
+  </target>
+
+  <target name="files" unless="unchanged">
+    <!-- Copying would overwrite jars that a running server has open. Removing them is harmless. -->
+    <delete dir="${distribution}"/>
+    <copy todir="${distribution}/lib" flatten="true">
+      <resources refid="jars"/>
+    </copy>
+    <java sourcefile="src/build/UpgradeClasses.java" fork="true" failonerror="true">
+      <jvmarg value="-XX:TieredStopAtLevel=1"/>
+      <classpath>
+        <path refid="maven.plugin.classpath"/>
+        <pathelement location="${info.picocli:picocli:jar}"/>
+      </classpath>
+      <arg value="${info.picocli:picocli:jar}"/>
+      <arg value="${distribution}/lib/picocli-${picocli.version}.jar"/>
+    </java>
+    <copy todir="${distribution}">
+      <fileset dir="src/dist"/>
+      <filterset>
+        <filter token="VERSION" value="${project.version}"/>
+      </filterset>
+    </copy>
+    <copy file="${rootFolder}/LICENSE" todir="${distribution}"/>
+    <chmod file="${distribution}/bin/claviger" perm="755"/>
+    <chmod file="${distribution}/lib/make-archive" perm="755"/>
+    <symlink link="${distribution}/bin/tcpnetlock_server" resource="claviger"/>
+    <symlink link="${distribution}/bin/tcpnetlock_do" resource="claviger"/>
+    <symlink link="${distribution}/bin/tcpnetlock_client" resource="claviger"/>
+    <symlink link="${distribution}/bin/lynk" resource="claviger"/>
+    <symlink link="${distribution}/bin/ldlm-server" resource="claviger"/>
+    <symlink link="${distribution}/bin/ldlm-lock" resource="claviger"/>
+    <exec executable="${distribution}/lib/make-archive" failonerror="true">
+      <env key="JAVA_HOME" value="${java.home}"/>
+    </exec>
+    <mkdir dir="${distribution}/share"/>
+    <exec executable="${distribution}/bin/claviger" output="${distribution}/share/claviger-completion.bash"
+          logError="true" failonerror="true">
+      <env key="JAVA_HOME" value="${java.home}"/>
+      <arg value="completion"/>
+    </exec>
+  </target>
+
+  <target name="distribution" depends="compare,files">
+    <echo file="${distribution}/.built" message="${inputs}"/>
+    <!-- ./claviger compares the sources with this time. -->
+    <touch file="${distribution}/.built" datetime="${buildStarted}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
+  </target>
+</project>
