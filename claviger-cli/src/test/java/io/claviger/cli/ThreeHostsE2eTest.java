@@ -86,19 +86,13 @@ class ThreeHostsE2eTest {
     }
 
     @Test
-    void fiveCommandsRunAJobOnThreeHosts() throws Exception {
+    @Timeout(180)
+    @Tag("full")
+    void fiveCommandsRunAJobOnThreeHosts_andThreeServersFormACluster() throws Exception {
         String page = Files.readString(Path.of("../docs/three-hosts.md"));
         type(page.substring(0, page.indexOf(SECOND_PART)));
         assertThat(Files.readAllLines(folder.resolve("backups"))).hasSize(3 + 1);
         assertThat(folder.resolve("web1/.config/claviger")).isDirectoryNotContaining("glob:**server*");
-    }
-
-    @Test
-    @Timeout(180)
-    @Tag("full")
-    void threeServersFormACluster() throws Exception {
-        String page = Files.readString(Path.of("../docs/three-hosts.md"));
-        type(page.substring(0, page.indexOf(SECOND_PART)));
         stopServers();
         int ready = page.indexOf("The cluster is ready when");
         type(page.substring(page.indexOf(SECOND_PART), ready));

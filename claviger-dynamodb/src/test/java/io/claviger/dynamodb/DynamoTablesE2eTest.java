@@ -128,6 +128,7 @@ class DynamoTablesE2eTest {
     }
 
     @Test
+    @org.junit.jupiter.api.Tag("full")
     void listing_hasAllPages() {
         // A page of DynamoDB has up to 100 names.
         List<String> names = new ArrayList<>();

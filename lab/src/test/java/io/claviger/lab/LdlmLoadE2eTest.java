@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LdlmLoadE2eTest {
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void locksAndUnlocksFollowEachOther(Wire wire) throws Exception {
         ServerConfig config = ServerConfig.builder()
                 .textPort(ServerConfig.OFF)
