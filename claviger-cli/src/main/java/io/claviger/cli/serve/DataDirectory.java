@@ -13,8 +13,11 @@ final class DataDirectory {
      */
     static Path usual(Map<String, String> environment) {
         String state = environment.getOrDefault("XDG_STATE_HOME", "");
-        Path base =
-                state.startsWith("/") ? Path.of(state) : Path.of(System.getProperty("user.home"), ".local", "state");
-        return base.resolve("claviger");
+        if (state.startsWith("/")) {
+            return Path.of(state, "claviger");
+        }
+        // Java's property comes from the user's account, and ignores the variable.
+        String home = environment.getOrDefault("HOME", "");
+        return Path.of(home.startsWith("/") ? home : System.getProperty("user.home"), ".local", "state", "claviger");
     }
 }
