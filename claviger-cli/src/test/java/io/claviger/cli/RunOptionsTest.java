@@ -39,6 +39,7 @@ class RunOptionsTest {
                     run --wait -- true                           | --wait needs a value: --wait 30s
                     run --wait 1s --wait 2s a -- true            | --wait is given twice
                     run --no-wait=maybe a -- true                | --no-wait 'maybe' is not true or false
+                    run --no-wait=--shared a -- true             | --no-wait can only be true or false
                     run --shared --exclusive a -- true           | --shared cannot be combined with --exclusive
                     run --shared --permits 1 a -- true           | --permits cannot be combined with --shared
                     run --exclusive --capacity 3 a -- true       | --capacity cannot be combined with --exclusive

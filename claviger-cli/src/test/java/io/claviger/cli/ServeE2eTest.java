@@ -202,6 +202,7 @@ class ServeE2eTest {
                 Program.java("claviger", Map.of(), "lock", "nightly").await(),
                 2,
                 "claviger: unknown command 'lock'. To run a command under a lock: claviger run NAME -- COMMAND");
+        assertRefused(Program.java("claviger", Map.of(), "version").await(), 2, "Did you mean --version?");
         Program.Result missing = Program.java("claviger", Map.of()).await();
         assertThat(missing.status()).isEqualTo(2);
         assertThat(missing.out()).isEmpty();

@@ -54,10 +54,14 @@ public final class UsageErrors {
     }
 
     private static String missing(ArgSpec missing, CommandSpec command) {
-        return missing instanceof OptionSpec option
-                ? option.longestName() + " needs a value: " + option.longestName() + " " + option.paramLabel()
-                : missing.paramLabel() + " is missing: "
-                        + command.usageMessage().customSynopsis()[0];
+        if (!(missing instanceof OptionSpec option)) {
+            return missing.paramLabel() + " is missing: "
+                    + command.usageMessage().customSynopsis()[0];
+        }
+        String name = option.longestName();
+        return option.typeInfo().isBoolean()
+                ? name + " can only be true or false"
+                : name + " needs a value: " + name + " " + option.paramLabel();
     }
 
     private static String unmatched(UnmatchedArgumentException unmatched, CommandLine command) {
@@ -74,6 +78,9 @@ public final class UsageErrors {
         if (first.equals("lock") && command.getParent() == null) {
             return "unknown command 'lock'. To run a command under a lock: claviger run NAME -- COMMAND."
                     + " To hold a lock: claviger hold NAME";
+        }
+        if (first.equals("version") && command.getParent() == null) {
+            return "unknown command 'version'" + suggestion("--version");
         }
         return "unknown command '" + first + "'"
                 + suggestion(
