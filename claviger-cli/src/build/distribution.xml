@@ -9,21 +9,33 @@
     <file file="${project.build.directory}/${project.artifactId}-${project.version}.jar"/>
   </union>
 
-  <!-- The class archives take half a minute, so a distribution stays while its inputs are the same. -->
+  <fileset id="sources" dir="src" includes="dist/**,build/**"/>
+  <fileset id="outputs" dir="${distribution}" excludes=".built" erroronmissingdir="false"/>
+
+  <!-- The build writes this file last. -->
+  <property name="completion" value="${distribution}/share/claviger-completion.bash"/>
+
+  <!-- The class archives take half a minute, so a distribution stays while its inputs and its files are the same. -->
   <target name="compare">
     <!-- One file, because Ant would write a checksum beside each of several. -->
     <concat destfile="${project.build.directory}/inputs" binary="true">
       <resources refid="jars"/>
-      <fileset dir="src" includes="dist/**,build/**"/>
+      <fileset refid="sources"/>
       <file file="${rootFolder}/LICENSE"/>
     </concat>
     <checksum file="${project.build.directory}/inputs" algorithm="SHA-256" property="checksum"/>
     <delete file="${project.build.directory}/inputs"/>
-    <property name="inputs" value="${checksum} ${java.runtime.version} ${java.home} ${distribution}"/>
+    <property name="inputs"
+              value="${checksum} ${toString:sources} ${asm.version} ${java.runtime.version} ${java.home} ${distribution}"/>
     <condition property="unchanged">
       <and>
         <available file="${distribution}/lib/claviger.jsa.for"/>
-        <resourcecontains resource="${distribution}/.built" substring="${inputs}"/>
+        <resourcecontains resource="${distribution}/.built" substring="${inputs} [${toString:outputs}]"/>
+        <uptodate targetfile="${completion}">
+          <srcresources>
+            <fileset refid="outputs"/>
+          </srcresources>
+        </uptodate>
       </and>
     </condition>
   </target>
@@ -62,15 +74,14 @@
       <env key="JAVA_HOME" value="${java.home}"/>
     </exec>
     <mkdir dir="${distribution}/share"/>
-    <exec executable="${distribution}/bin/claviger" output="${distribution}/share/claviger-completion.bash"
-          logError="true" failonerror="true">
+    <exec executable="${distribution}/bin/claviger" output="${completion}" logError="true" failonerror="true">
       <env key="JAVA_HOME" value="${java.home}"/>
       <arg value="completion"/>
     </exec>
   </target>
 
   <target name="distribution" depends="compare,files">
-    <echo file="${distribution}/.built" message="${inputs}"/>
+    <echo file="${distribution}/.built" message="${inputs} [${toString:outputs}]"/>
     <!-- ./claviger compares the sources with this time. -->
     <touch file="${distribution}/.built" datetime="${buildStarted}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
   </target>
