@@ -14,7 +14,6 @@ import java.util.List;
         header = {"Add a node to the cluster.", ""},
         usage = "claviger cluster add [options] NODE=HOST:PORT",
         description = "Start the node first, with all nodes in its --cluster, also itself.")
-@SuppressWarnings("unused") // picocli sets this field by reflection.
 final class ClusterAddCommand extends NodesCommand {
     @Argument(label = "NODE=HOST:PORT")
     private String node = "";

@@ -13,7 +13,6 @@ import java.util.List;
         header = {"Remove a node from the cluster.", ""},
         usage = "claviger cluster remove [options] NODE",
         description = "At least three nodes must remain. Stop the node afterwards.")
-@SuppressWarnings("unused") // picocli sets this field by reflection.
 final class ClusterRemoveCommand extends NodesCommand {
     @Argument(label = "NODE")
     private String node = "";

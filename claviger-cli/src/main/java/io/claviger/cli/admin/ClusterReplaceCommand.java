@@ -13,7 +13,6 @@ import java.util.List;
         header = {"Let a node back into the cluster after it has lost its disk.", ""},
         usage = "claviger cluster replace [options] NODE",
         description = "Start the node first, with the same options and an empty data directory.")
-@SuppressWarnings("unused") // picocli sets this field by reflection.
 final class ClusterReplaceCommand extends NodesCommand {
     @Argument(label = "NODE")
     private String node = "";

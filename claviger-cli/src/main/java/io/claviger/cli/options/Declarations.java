@@ -14,8 +14,8 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /**
  * Translates the annotations of this package into picocli's model of a command.
  *
- * <p>picocli has annotations for the same purpose, but they take a fifth of the time of {@code claviger ls}. At each
- * start, Java generates a class for each type of annotation, and picocli's types have up to fifty attributes.
+ * <p>picocli has annotations for the same purpose, but they slow each start. Java generates a class for each type of
+ * annotation, and picocli's types have dozens of attributes.
  */
 public final class Declarations {
     private Declarations() {}
