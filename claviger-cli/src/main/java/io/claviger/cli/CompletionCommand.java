@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class CompletionCommand implements Callable<Integer> {
     private static final String FISH_TYPED = "__fish_seen_subcommand_from ";
 
-    @SuppressWarnings("NullAway.Init") // Set before the command runs.
+    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
     private CommandSpec spec;
 
     @Argument(label = "SHELL", optional = true)

@@ -22,7 +22,7 @@ public abstract class CliCommand implements Callable<Integer> {
 
     protected final CliContext context;
 
-    @SuppressWarnings("NullAway.Init") // Set before the command runs.
+    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
     protected CommandSpec spec;
 
     protected CliCommand(CliContext context) {

@@ -77,7 +77,7 @@ public final class Declarations {
                 .paramLabel(declared.label())
                 .description(declared.description())
                 .defaultValue(declared.defaultValue().isEmpty() ? null : declared.defaultValue())
-                // Flags too, because ArgumentRules adds their value.
+                // A flag has one value too. ArgumentRules adds it if the user leaves it out.
                 .arity("1")
                 .userObject(variable.field())
                 .type(variable.field().getType())

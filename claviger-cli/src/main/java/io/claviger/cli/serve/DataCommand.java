@@ -20,7 +20,7 @@ abstract class DataCommand extends CliCommand {
     Optional<Path> dataDir = Optional.empty();
 
     @Argument(label = "FILE")
-    @SuppressWarnings("NullAway.Init") // Set before the command runs.
+    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
     private Path file;
 
     DataCommand(CliContext context) {

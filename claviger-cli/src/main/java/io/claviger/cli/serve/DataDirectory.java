@@ -16,7 +16,7 @@ final class DataDirectory {
         if (state.startsWith("/")) {
             return Path.of(state, "claviger");
         }
-        // Java's property comes from the user's account, and ignores the variable.
+        // Java takes user.home from the user's account, and ignores HOME.
         String home = environment.getOrDefault("HOME", "");
         return Path.of(home.startsWith("/") ? home : System.getProperty("user.home"), ".local", "state", "claviger");
     }

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /** Base class of the {@code claviger table} commands. Connects to DynamoDB. */
 abstract class TableAction extends CliCommand {
-    /** Lines of the help. */
+    /** The help pages of the commands share this line and the next one. */
     static final String CREDENTIALS = "The AWS credentials come from the usual places: variables, profile or role.";
 
     static final String EXIT_STATUS = "Exit status: 0 done, 1 refused or no such table, 125 no answer from DynamoDB.";
