@@ -267,13 +267,12 @@ public final class DynalockLayout implements Layout {
 
     /** The condition protects an item that is not a token counter. */
     @Override
-    public Write drawToken(String tokenItem, String grant, String label, String actor) {
+    public Write drawToken(String tokenItem, String grant) {
         return Write.update(
                 tokenItem,
                 List.of(
                         new Change.CountUp(Path.of(NativeLayout.TOKEN), time.wallMillis() + offset(tokenItem)),
                         set(NativeLayout.KEY, grant),
-                        set(NativeLayout.HOST, label),
                         set(EXPIRES, BigDecimal.valueOf(nowSeconds() + KEPT.toSeconds()))),
                 Condition.any(NO_ITEM, NativeLayout.canCountUp()));
     }

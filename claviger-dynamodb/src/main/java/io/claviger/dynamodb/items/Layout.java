@@ -36,11 +36,9 @@ public interface Layout {
     /**
      * Draws a token: increments a token counter.
      *
-     * @param grant the first version of the grant that gets the token
-     * @param label the label of this client, which shows other clients the owner of the newest token
-     * @param actor the job or thread that the lock is for; empty = not given
+     * @param grant the first version of the grant that gets the token. The counter records it
      */
-    Write drawToken(String tokenItem, String grant, String label, String actor);
+    Write drawToken(String tokenItem, String grant);
 
     /** Returns the claim with the end of its lease encoded in its version, for layouts whose items have no attribute for it. */
     default Claim stamped(Claim claim) {

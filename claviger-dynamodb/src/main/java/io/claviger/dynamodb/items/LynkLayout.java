@@ -13,7 +13,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +25,7 @@ import org.jspecify.annotations.Nullable;
  * deadline. Until then no other client can take the lock away, so every later holder draws a greater token.
  *
  * <p><b>End of the lease.</b> The item has no attribute for the end of the lease in DynamoDB's time, so the version
- * contains it. lynk uses random UUIDs (version 4) and only compares them. Claviger uses UUIDs of version 8 that begin
- * with the end of the lease in milliseconds.
+ * contains it; see {@link Versions}.
  *
  * <p><b>Minimum time.</b> Clients of lynk do not know it. So while it runs, {@code leaseDuration} is the rest of the
  * minimum time. The holder's own lease is in another attribute, which lynk ignores.
@@ -41,14 +39,6 @@ public final class LynkLayout implements Layout {
 
     /** Separates the label from the actor in {@code hostIdentifier}. Only people read that attribute. */
     private static final String FOR = " for ";
-
-    /** The bits of a UUID that hold its version number. In a version that contains the end of its lease they are {@code TELLS_END}. */
-    private static final long UUID_VERSION = 0xF000;
-
-    private static final long TELLS_END = 0x8000;
-
-    /** The end of the lease is in the 48 bits above the UUID's version number and 12 random bits. */
-    private static final int END_SHIFT = 16;
 
     private final TimeSource time;
     private final boolean tokens;
@@ -87,7 +77,7 @@ public final class LynkLayout implements Layout {
         long leaseNanos = Seconds.toNanos(own == null ? lease : own);
         long taken = item.whole(NativeLayout.TAKEN_UNTIL, 0);
         StoredGrant grant =
-                new StoredGrant("", version, leaseNanos, 1, 0, label, actor, taken, leaseEndsMillis(version));
+                new StoredGrant("", version, leaseNanos, 1, 0, label, actor, taken, Versions.leaseEndsMillis(version));
         return new View(View.Kind.SINGLE, version, 1, 0, List.of(grant));
     }
 
@@ -96,21 +86,7 @@ public final class LynkLayout implements Layout {
         if (claim.leaseEndsMillis() == 0) {
             return claim;
         }
-        UUID random = UUID.fromString(claim.version());
-        long rest = random.getMostSignificantBits() & ~(-1L << END_SHIFT) & ~UUID_VERSION;
-        long high = claim.leaseEndsMillis() << END_SHIFT | TELLS_END | rest;
-        return claim.underVersion(new UUID(high, random.getLeastSignificantBits()).toString());
-    }
-
-    /** Returns the end of the lease that a version contains; 0 = unknown, as in the versions of lynk's clients. */
-    private static long leaseEndsMillis(String version) {
-        try {
-            long high = UUID.fromString(version).getMostSignificantBits();
-            return (high & UUID_VERSION) == TELLS_END ? high >>> END_SHIFT : 0;
-        } catch (IllegalArgumentException written) {
-            // lynk accepts any text as a version.
-            return 0;
-        }
+        return claim.underVersion(Versions.endingAt(claim.version(), claim.leaseEndsMillis()));
     }
 
     @Override
@@ -206,12 +182,12 @@ public final class LynkLayout implements Layout {
 
     /** The condition protects an item that is not a token counter. */
     @Override
-    public Write drawToken(String tokenItem, String grant, String label, String actor) {
+    public Write drawToken(String tokenItem, String grant) {
         return Write.update(
                 tokenItem,
                 List.of(
                         new Change.CountUp(Path.of(NativeLayout.TOKEN), time.wallMillis()),
-                        set(NativeLayout.HOST, host(label, actor)),
+                        set(NativeLayout.KEY, grant),
                         set(NativeLayout.EXPIRES, NativeLayout.keptUntil(time))),
                 Condition.any(NO_ITEM, NativeLayout.canCountUp()));
     }

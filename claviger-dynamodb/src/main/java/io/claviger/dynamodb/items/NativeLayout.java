@@ -111,7 +111,7 @@ public final class NativeLayout implements Layout {
     }
 
     @Override
-    public Write drawToken(String tokenItem, String grant, String label, String actor) {
+    public Write drawToken(String tokenItem, String grant) {
         throw new IllegalStateException("the item of a grant has its token");
     }
 

@@ -9,6 +9,7 @@ import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Layout;
 import io.claviger.dynamodb.items.Outcome;
 import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.Versions;
 import io.claviger.dynamodb.items.Write;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.KeyValueBackend;
@@ -340,10 +341,15 @@ public final class DynamoBackend implements LockBackend {
         return queues.computeIfAbsent(name, unknown -> known == null ? new LockQueue(this, name) : known);
     }
 
+    /** Returns the version for the write that makes a grant. It shows a {@link HoldersQuery} whether a token draw follows. */
+    String firstVersion(String name) {
+        return layout.tokenItem(name).isPresent() ? Versions.drawingToken(random.version()) : random.version();
+    }
+
     /** Creates a claim with a new version. If the name has several permits, the claim gets a new slot as well. */
     Claim claim(DynamoRequest request) {
-        String version = random.version();
         AcquireRequest asked = request.asked;
+        String version = firstVersion(asked.name());
         return timed(new Claim(
                 asked.name(),
                 request.isForAll() ? "" : version.substring(SLOT_FROM),

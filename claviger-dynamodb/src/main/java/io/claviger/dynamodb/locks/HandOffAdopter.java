@@ -65,7 +65,7 @@ final class HandOffAdopter {
         Claim claim = backend.timed(new Claim(
                 handOff.name(),
                 parked.slot(),
-                backend.random().version(),
+                backend.firstVersion(handOff.name()),
                 parked.permits(),
                 capacity,
                 leaseNanos,
@@ -127,7 +127,7 @@ final class HandOffAdopter {
         }
         Optional<String> tokens = backend.layout().tokenItem(handOff.name());
         if (tokens.isPresent()) {
-            new TokenDraw(backend, lease, tokens.get(), "", why -> numbered(lease, why)).begin();
+            new TokenDraw(backend, lease, tokens.get(), why -> numbered(lease, why)).begin();
         } else {
             deliver(lease);
         }

@@ -8,6 +8,7 @@ import io.claviger.dynamodb.items.Item;
 import io.claviger.dynamodb.items.NativeLayout;
 import io.claviger.dynamodb.items.Outcome;
 import io.claviger.dynamodb.items.StoredGrant;
+import io.claviger.dynamodb.items.Versions;
 import io.claviger.dynamodb.items.View;
 import io.claviger.engine.Limits;
 import java.util.Comparator;
@@ -16,11 +17,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Reads the holders of a name from the table, with the newest token if it is in an item of its own. */
+/**
+ * Reads the holders of a name from the table. Runs on the client's {@link Loop}.
+ *
+ * <p>If the tokens are in a separate item, no single read returns a holder with its token. The query then reads the
+ * token counter first and the lock second, and checks that they belong together. If they do not, a {@link TokenDraw}
+ * was under way during the query. The previous lease had ended by then and the next one had not begun, so the answer is
+ * an empty list (S2).
+ */
 final class HoldersQuery {
-    /** The delay before the second look. A new holder has drawn its token by then. */
-    private static final long LOOK_AGAIN_NANOS = 50_000_000;
-
     private final CompletableFuture<List<Holder>> answer = new CompletableFuture<>();
     private final DynamoBackend backend;
     private final String name;
@@ -31,33 +36,41 @@ final class HoldersQuery {
     }
 
     CompletableFuture<List<Holder>> ask() {
-        backend.onLoop(() -> look(true));
+        backend.onLoop(() -> backend.layout()
+                .tokenItem(name)
+                .ifPresentOrElse(this::readWithCounter, () -> readLock(view -> answer.complete(holders(view, 1)))));
         return answer;
     }
 
-    private void look(boolean first) {
-        read(name, found -> {
-            View view = backend.layout().view(found);
-            Optional<String> tokens = backend.layout().tokenItem(name);
-            if (view.grants().isEmpty() || tokens.isEmpty()) {
-                answer.complete(holders(view, 1));
-                return;
-            }
-            read(tokens.get(), item -> {
-                String drawer =
-                        item.map(known -> known.text(NativeLayout.HOST, "")).orElse("");
-                String holder = found.orElseThrow().text(NativeLayout.HOST, "");
-                if (first && !drawer.equals(holder)) {
-                    // The new holder may still be drawing its token.
-                    backend.onLoopAfter(() -> look(false), LOOK_AGAIN_NANOS);
-                } else {
-                    answer.complete(holders(
-                            view,
-                            item.map(known -> known.whole(NativeLayout.TOKEN, 0))
-                                    .filter(NativeLayout::isToken)
-                                    .orElse(1L)));
-                }
-            });
+    private void readWithCounter(String key) {
+        readCounter(
+                key,
+                counter -> readLock(view -> {
+                    List<Holder> holders = holders(view, counter.token());
+                    if (holders.isEmpty()) {
+                        answer.complete(holders);
+                    } else if (Versions.drawsToken(view.version())) {
+                        answer.complete(counter.grant().equals(view.version()) ? holders : List.of());
+                    } else {
+                        // This holder has renewed or parked its grant, or never draws. It may have drawn since the
+                        // first read.
+                        readCounter(key, again -> answer.complete(again.equals(counter) ? holders : List.of()));
+                    }
+                }));
+    }
+
+    private void readLock(Consumer<View> then) {
+        read(name, found -> then.accept(backend.layout().view(found)));
+    }
+
+    /** The newest token of the name, and the first version of the grant that drew it. */
+    private record Counter(long token, String grant) {}
+
+    private void readCounter(String key, Consumer<Counter> then) {
+        read(key, found -> {
+            Item item = found.orElse(Item.EMPTY);
+            long token = item.whole(NativeLayout.TOKEN, 0);
+            then.accept(new Counter(NativeLayout.isToken(token) ? token : 1, item.text(NativeLayout.KEY, "")));
         });
     }
 

@@ -363,7 +363,7 @@ final class LockQueue {
         if (tokens.isPresent() && waiting.contains(head)) {
             head.drawing = true;
             drawing++;
-            new TokenDraw(backend, lease, tokens.get(), claim.actor(), why -> drawn(head, lease, why)).begin();
+            new TokenDraw(backend, lease, tokens.get(), why -> drawn(head, lease, why)).begin();
         } else {
             deliver(head, lease);
         }

@@ -18,7 +18,6 @@ final class TokenDraw {
     private final DynamoBackend backend;
     private final DynamoGrant lease;
     private final String item;
-    private final String actor;
     private final Consumer<Optional<ClavigerException>> then;
     private int failures;
     private String trouble = "it took too long";
@@ -29,16 +28,10 @@ final class TokenDraw {
      * @param item the key of the token counter
      * @param then receives the reason why there is no token; empty = the lease has its token
      */
-    TokenDraw(
-            DynamoBackend backend,
-            DynamoGrant lease,
-            String item,
-            String actor,
-            Consumer<Optional<ClavigerException>> then) {
+    TokenDraw(DynamoBackend backend, DynamoGrant lease, String item, Consumer<Optional<ClavigerException>> then) {
         this.backend = backend;
         this.lease = lease;
         this.item = item;
-        this.actor = actor;
         this.then = then;
     }
 
@@ -48,8 +41,7 @@ final class TokenDraw {
                     "no token for '" + lease.name() + "', so its lock is given back: " + trouble)));
             return;
         }
-        Write write =
-                backend.layout().drawToken(item, lease.key(), backend.settings().label(), actor);
+        Write write = backend.layout().drawToken(item, lease.key());
         backend.write(write, backend.callNanos(lease.leaseNanos()), this::answered);
     }
 

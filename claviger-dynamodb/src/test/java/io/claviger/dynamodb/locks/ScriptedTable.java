@@ -34,6 +34,7 @@ public final class ScriptedTable implements Table {
     private final Queue<Runnable> heldUp = new ArrayDeque<>();
     private final MemoryItems items;
     private boolean silent;
+    private Runnable afterRead = () -> {};
 
     ScriptedTable(MemoryItems items) {
         this.items = items;
@@ -42,6 +43,15 @@ public final class ScriptedTable implements Table {
     /** Sets the fates of the next writes. */
     public synchronized void expect(Accident... next) {
         accidents.addAll(List.of(next));
+    }
+
+    /** Lets other clients act between a read and its answer. The first of the recorded reads has the number 1. */
+    synchronized void afterRead(int number, Runnable others) {
+        afterRead = () -> {
+            if (reads.size() == number) {
+                others.run();
+            }
+        };
     }
 
     /** Switches the connection off or on. While it is off, no request arrives. */
@@ -101,7 +111,9 @@ public final class ScriptedTable implements Table {
         if (silent) {
             return failed(Outcome.Kind.PERHAPS_DONE);
         }
-        return answered(new Outcome.Done(items.read(key), items.dateMillis()));
+        Outcome found = new Outcome.Done(items.read(key), items.dateMillis());
+        afterRead.run();
+        return answered(found);
     }
 
     private static CompletableFuture<Outcome> answered(Outcome outcome) {
