@@ -186,7 +186,7 @@ public interface LockClient extends AutoCloseable {
      * <p><b>Blocks</b> until the answer arrives. <b>Order.</b> The result includes every change that was confirmed
      * before the call. The holders may have changed by the time it arrives, so storage should check the holder's token.
      *
-     * @return the holders; empty if the name is free
+     * @return the holders; empty if the name is free. On DynamoDB, a grant that still lacks its token is not listed
      * @throws IllegalArgumentException if the name is empty, too long or not well-formed
      * @throws RejectedException if this client is closed
      * @throws UnavailableException if no server could be reached

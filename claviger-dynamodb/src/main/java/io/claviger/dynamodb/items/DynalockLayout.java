@@ -135,7 +135,8 @@ public final class DynalockLayout implements Layout {
                 new Condition.Above(VERSION_PATH, 0),
                 new Condition.Below(VERSION_PATH, DynalockRecord.MAX_VERSION),
                 Condition.any(DynalockRecord.isNotOurs(), new Condition.Absent(LEASE_PATH)));
-        ways.add(Condition.all(Condition.any(isFree(), ended), isAnother(claim)));
+        // A late copy of this write must have no effect after its grant was released.
+        ways.add(Condition.all(Condition.any(isFree(), ended), NativeLayout.isNotOf(claim.version())));
         for (Holding holding : replaced) {
             ways.add(isOf(holding.versions()));
         }
@@ -146,11 +147,6 @@ public final class DynalockLayout implements Layout {
 
     private static Condition isFree() {
         return Condition.all(new Condition.Is(Path.of(ENDS), BigDecimal.ZERO), DynalockRecord.isOurs());
-    }
-
-    /** Excludes the item of this very grant: a late copy of an acquire must have no effect after the grant was released. */
-    private static Condition isAnother(Claim claim) {
-        return Condition.any(new Condition.Absent(KEY_PATH), new Condition.IsNot(KEY_PATH, claim.version()));
     }
 
     private static Condition isOf(List<String> versions) {
@@ -274,7 +270,7 @@ public final class DynalockLayout implements Layout {
                         new Change.CountUp(Path.of(NativeLayout.TOKEN), time.wallMillis() + offset(tokenItem)),
                         set(NativeLayout.KEY, grant),
                         set(EXPIRES, BigDecimal.valueOf(nowSeconds() + KEPT.toSeconds()))),
-                Condition.any(NO_ITEM, NativeLayout.canCountUp()));
+                Condition.any(NO_ITEM, NativeLayout.canDraw(grant)));
     }
 
     /**

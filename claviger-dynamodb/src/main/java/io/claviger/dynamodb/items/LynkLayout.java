@@ -189,6 +189,6 @@ public final class LynkLayout implements Layout {
                         new Change.CountUp(Path.of(NativeLayout.TOKEN), time.wallMillis()),
                         set(NativeLayout.KEY, grant),
                         set(NativeLayout.EXPIRES, NativeLayout.keptUntil(time))),
-                Condition.any(NO_ITEM, NativeLayout.canCountUp()));
+                Condition.any(NO_ITEM, NativeLayout.canDraw(grant)));
     }
 }

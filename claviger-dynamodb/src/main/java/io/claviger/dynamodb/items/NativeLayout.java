@@ -152,9 +152,19 @@ public final class NativeLayout implements Layout {
     }
 
     /** Requires a token that can be incremented. */
-    static Condition canCountUp() {
+    private static Condition canCountUp() {
         return Condition.all(
                 new Condition.Above(Path.of(TOKEN), 0), new Condition.Below(Path.of(TOKEN), Limits.MAX_NUMBER - 1));
+    }
+
+    /** Requires a token counter from which this grant has not drawn last. So a repeated draw has no effect. */
+    static Condition canDraw(String grant) {
+        return Condition.all(canCountUp(), isNotOf(grant));
+    }
+
+    /** Requires an item that records another grant, or none. */
+    static Condition isNotOf(String grant) {
+        return Condition.any(new Condition.Absent(Path.of(KEY)), new Condition.IsNot(Path.of(KEY), grant));
     }
 
     /** Returns the changes that make an item the grant of a claim. */

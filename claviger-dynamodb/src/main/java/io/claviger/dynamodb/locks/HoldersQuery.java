@@ -21,9 +21,9 @@ import java.util.function.Consumer;
  * Reads the holders of a name from the table. Runs on the client's {@link Loop}.
  *
  * <p>If the tokens are in a separate item, no single read returns a holder with its token. The query then reads the
- * token counter first and the lock second, and checks that they belong together. If they do not, a {@link TokenDraw}
- * was under way during the query. The previous lease had ended by then and the next one had not begun, so the answer is
- * an empty list (S2).
+ * token counter first and the lock second, and checks that they belong together. If they do not, the answer is an
+ * empty list: at some moment of the query, the previous lease had ended and the next grant had no token yet. The SPEC
+ * lists the exceptions under S2 for DynamoDB.
  */
 final class HoldersQuery {
     private final CompletableFuture<List<Holder>> answer = new CompletableFuture<>();

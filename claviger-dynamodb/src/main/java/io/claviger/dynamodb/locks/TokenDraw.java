@@ -3,6 +3,7 @@ package io.claviger.dynamodb.locks;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.dynamodb.items.Item;
 import io.claviger.dynamodb.items.NativeLayout;
 import io.claviger.dynamodb.items.Outcome;
 import io.claviger.dynamodb.items.Write;
@@ -46,10 +47,11 @@ final class TokenDraw {
     }
 
     private void answered(Outcome outcome) {
-        if (outcome instanceof Outcome.Done done && lease.leftNanos() > 0) {
-            lease.number(done.item().orElseThrow().whole(NativeLayout.TOKEN, 0));
+        Optional<Item> counter = drawn(outcome);
+        if (counter.isPresent() && lease.leftNanos() > 0) {
+            lease.number(counter.get().whole(NativeLayout.TOKEN, 0));
             then.accept(Optional.empty());
-        } else if (outcome instanceof Outcome.Refused) {
+        } else if (outcome instanceof Outcome.Refused && counter.isEmpty()) {
             then.accept(Optional.of(
                     new RejectedException("the item '" + item + "' is not one of tokens, so it is left alone")));
         } else if (outcome instanceof Outcome.Failed failed && failed.kind() == Outcome.Kind.HOPELESS) {
@@ -60,5 +62,13 @@ final class TokenDraw {
             }
             backend.onLoopAfter(this::begin, PollBudget.pauseNanos(++failures, backend.random()));
         }
+    }
+
+    /** Returns the token counter if this write or an earlier copy of it has drawn the newest token. */
+    private Optional<Item> drawn(Outcome outcome) {
+        if (outcome instanceof Outcome.Refused refused) {
+            return refused.item().filter(counter -> lease.key().equals(counter.text(NativeLayout.KEY)));
+        }
+        return outcome instanceof Outcome.Done done ? done.item() : Optional.empty();
     }
 }

@@ -12,6 +12,8 @@ import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.items.DynalockLayout;
 import io.claviger.dynamodb.items.Layout;
 import io.claviger.dynamodb.items.LynkLayout;
+import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.Write;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,6 +82,24 @@ class HolderTokensTest {
         assertThat(holders())
                 .extracting(Holder::token)
                 .containsExactly(done(drawing).token());
+    }
+
+    @Test
+    void S2_drawWithoutAnAnswerCountsOnce() {
+        tableOfNext.expect(Accident.NONE, Accident.DONE_UNANSWERED);
+        CompletableFuture<Lease> drawing = next.lock("x").acquireAsync();
+        assertThat(drawing).isNotDone();
+        assertThat(holders())
+                .extracting(Holder::token)
+                .containsExactly(done(drawing).token());
+    }
+
+    @Test
+    void S2_lateCopyOfTheHoldersDrawHasNoEffect() {
+        Lease lease = take(next, "x");
+        Write draw = tableOfNext.writes.get(1);
+        assertThat(space.items.write(draw, true)).isInstanceOf(Outcome.Refused.class);
+        assertThat(holders()).extracting(Holder::token).containsExactly(lease.token());
     }
 
     @ParameterizedTest
