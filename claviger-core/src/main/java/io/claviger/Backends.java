@@ -15,10 +15,10 @@ final class Backends {
                 .forEach(provider -> providers.put(provider.scheme(), provider));
         LockBackendProvider provider = colon < 0 ? null : providers.get(uri.substring(0, colon));
         if (provider == null) {
-            throw new IllegalArgumentException("no backend for '" + uri + "': a URI begins with one of "
-                    + String.join(", ", providers.keySet())
-                    + " and a colon. For a server, write claviger://HOST and add"
-                    + " the artifact claviger-client. For dynamodb:TABLE, add claviger-dynamodb");
+            throw new IllegalArgumentException(
+                    "no backend for '" + uri + "'. Expected claviger://HOST (needs the artifact claviger-client),"
+                            + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
+                            + String.join(", ", providers.keySet()));
         }
         return new BackendClient(provider.open(uri.substring(colon + 1)));
     }

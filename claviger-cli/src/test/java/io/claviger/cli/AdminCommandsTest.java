@@ -401,7 +401,7 @@ class AdminCommandsTest {
                             125,
                             "",
                             "claviger " + command + ": no server could be reached: 127.0.0.1:" + port
-                                    + " refuses connections. Is the server running?\n"));
+                                    + " refuses connections. Is the server running? Start one with: claviger serve\n"));
         }
         assertThat(run("--url", "http://x", "ls").err())
                 .startsWith("claviger ls: --url 'http://x' is not a server")

@@ -30,7 +30,8 @@ final class ConnectionErrors {
             return new Ending(false, server + ": unknown host");
         }
         if (failed instanceof ConnectException) {
-            return new Ending(false, server + " refuses connections. Is the server running?");
+            return new Ending(
+                    false, server + " refuses connections. Is the server running? Start one with: claviger serve");
         }
         if (server.socket().filter(Files::notExists).isPresent()) {
             return new Ending(false, server + " does not exist. A server prints the path of its socket when it starts");

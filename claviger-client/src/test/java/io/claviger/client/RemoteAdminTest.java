@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests {@link RemoteAdmin} with a server over TCP. */
 class RemoteAdminTest {
-    private static final String REFUSED = " refuses connections. Is the server running?";
+    private static final String REFUSED = " refuses connections. Is the server running? Start one with: claviger serve";
 
     @SuppressWarnings("NullAway.Init") // set before each test
     private ClavigerServer server;

@@ -137,7 +137,9 @@ class AutoConfigurationTest {
                         }));
         assertRefused(
                 "claviger.url=claviger://", "'claviger.url=claviger://' cannot be used: 'claviger://' names no host");
-        assertRefused("claviger.url=locks", "'claviger.url=locks' cannot be used: no backend for 'locks'");
+        assertRefused(
+                "claviger.url=locks",
+                "'claviger.url=locks' cannot be used: no backend for 'locks'. Expected claviger://HOST");
     }
 
     private void assertRefused(String property, String message) {
