@@ -5,7 +5,6 @@ import io.claviger.UnavailableException;
 import io.claviger.dynamodb.sdk.NoAnswer;
 import io.claviger.dynamodb.sdk.NoCredentials;
 import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Objects;
@@ -60,7 +59,7 @@ record SdkClients(DynamoDbAsyncClient client, DefaultCredentialsProvider credent
     static SdkClients open(Optional<String> region, Optional<URI> endpoint, int attempts, Duration limit) {
         // This loads much of the SDK. If many programs start at once, it takes seconds, which do not count towards the
         // limit.
-        EventLoopGroup threads = newThreads();
+        EventLoopGroup threads = NetworkThreads.create();
         DynamoDbAsyncClientBuilder builder = builder(attempts, threads);
         long end = System.nanoTime() + limit.toNanos();
         DefaultCredentialsProvider credentials = DefaultCredentialsProvider.builder()
@@ -130,11 +129,6 @@ record SdkClients(DynamoDbAsyncClient client, DefaultCredentialsProvider credent
         return new RejectedException(
                 "the endpoint that AWS_ENDPOINT_URL_DYNAMODB, AWS_ENDPOINT_URL or the profile names is not like"
                         + " https://HOST:PORT: " + root.getMessage());
-    }
-
-    @SuppressWarnings("deprecation") // The SDK finds no channel type for other event loops.
-    static EventLoopGroup newThreads() {
-        return new io.netty.channel.nio.NioEventLoopGroup(0, new DefaultThreadFactory("claviger-aws", true));
     }
 
     /** A search of the SDK in several places. */

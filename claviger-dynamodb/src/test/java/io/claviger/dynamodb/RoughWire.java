@@ -22,7 +22,7 @@ public final class RoughWire implements AutoCloseable {
     }
 
     /** Shared by all tests. */
-    private static final EventLoopGroup THREADS = SdkClients.newThreads();
+    private static final EventLoopGroup THREADS = NetworkThreads.create();
 
     final DynamoLayout layout;
     final FaultyHttpClient faults;
