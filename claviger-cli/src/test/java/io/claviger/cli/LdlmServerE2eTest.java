@@ -307,7 +307,8 @@ class LdlmServerE2eTest {
     @Test
     void beyondLoopback_startsAsContainerImagesDo_andWarns() throws Exception {
         try (Program server = start(Map.of("LDLM_LISTEN_ADDRESS", "127.0.0.1:1"), "-l", "0.0.0.0:0")
-                .awaitErr("gRPC server started. Listening on 0.0.0.0:")) {
+                .awaitErr("gRPC server started. Listening on 0.0.0.0:")
+                .awaitErr("Listening beyond loopback")) {
             assertThat(server.signal("TERM").err())
                     .contains(
                             "\"level\":\"WARN\",\"msg\":\"Listening beyond loopback without encryption and authentication");

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,9 +39,11 @@ final class Program implements AutoCloseable {
     private Program(ProcessBuilder builder) throws IOException {
         process = TestProcesses.start(builder);
         process.getOutputStream().close();
+        // The common pool has too few threads for readers that block, on a machine with three to five cores.
+        Executor ownThread = task -> new Thread(task, "program-output").start();
         streamsRead = CompletableFuture.allOf(
-                CompletableFuture.runAsync(() -> copy(process.getInputStream(), out)),
-                CompletableFuture.runAsync(() -> copy(process.getErrorStream(), err)));
+                CompletableFuture.runAsync(() -> copy(process.getInputStream(), out), ownThread),
+                CompletableFuture.runAsync(() -> copy(process.getErrorStream(), err), ownThread));
     }
 
     /** Starts {@link Main} under a program name. */

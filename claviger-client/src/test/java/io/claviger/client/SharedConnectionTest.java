@@ -150,7 +150,8 @@ class SharedConnectionTest {
                     () -> client.keyValues().putAsync("mixed", Value.text("value")),
                     () -> client.keyValues().forEachEntryAsync("mixed", entry -> {}));
             for (Supplier<CompletableFuture<?>> call : calls) {
-                for (int i = 0; i < 50; i++) {
+                // A call counts as a wait only if its answer has not arrived yet, so the number of calls varies.
+                for (int i = 0; i < 50 || (connector.isShared() && i < 50_000); i++) {
                     client.lock("mixed").acquire().release();
                 }
                 assertThat(connector.isShared()).isFalse();

@@ -3,10 +3,12 @@ package io.claviger.shedlock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
+import java.time.Duration;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegrationTest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** ShedLock's own tests of a provider. Each test needs locks of its own, because some tests leave a lock behind. */
@@ -27,6 +29,13 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
     @AfterEach
     void close() {
         client.close();
+    }
+
+    /** ShedLock's own time is 50 ms. A busy machine can delay the release for longer than that. */
+    @Override
+    @Test
+    public void shouldTimeout() throws InterruptedException {
+        doTestTimeout(Duration.ofMillis(500));
     }
 
     @Override

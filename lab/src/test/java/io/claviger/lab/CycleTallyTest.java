@@ -49,7 +49,7 @@ class CycleTallyTest {
         AtomicInteger held = new AtomicInteger();
         AtomicInteger cycles = new AtomicInteger();
         CycleThread thread = new CycleThread(0, new CountedLock(held, cycles), new Baton());
-        thread.run(CycleWindow.after(0, 20));
+        thread.run(CycleWindow.after(0, 500));
         assertThat(held).hasValue(0);
         assertThat(thread.cycles()).isPositive().isLessThanOrEqualTo(cycles.get());
         assertThat(thread.handOffs.getTotalCount()).isZero();

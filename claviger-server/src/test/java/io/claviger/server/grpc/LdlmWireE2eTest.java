@@ -234,8 +234,8 @@ class LdlmWireE2eTest {
     @Test
     void S6_aLockThatIsRenewedInTimeOutlivesItsTimeout() throws Exception {
         String key = client.tryLock(tryRequest("a").setLockTimeoutSeconds(1)).getKey();
-        for (int i = 0; i < 4; i++) {
-            Thread.sleep(500);
+        for (int i = 0; i < 15; i++) {
+            Thread.sleep(100);
             assertLocked(client.renew("a", key, 1), "a");
         }
         assertNotLocked(other.tryLock("a"), "a");

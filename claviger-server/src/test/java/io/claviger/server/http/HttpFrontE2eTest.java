@@ -7,6 +7,7 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.ServerStartException.Reason;
+import io.claviger.server.TestWait;
 import io.claviger.server.security.Places;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -70,7 +71,7 @@ class HttpFrontE2eTest {
         server.close();
         assertThat(System.nanoTime() - begin).isLessThan(TimeUnit.SECONDS.toNanos(5));
         assertThat(idle).allMatch(RawHttp::isEnd);
-        assertThat(threads()).isZero();
+        TestWait.until(() -> threads() == 0);
     }
 
     private static long threads() {

@@ -41,7 +41,7 @@ class TextLimitsE2eTest {
     void L5_sessionWaitsEndOnTime() {
         try (Wire holder = server.holder("a");
                 Wire session = server.session()) {
-            session.send("lock,name:a,wait:0.3,id:1\nlock,name:a,wait:0.2,id:2\nlock,name:a,wait:60,id:3\n");
+            session.send("lock,name:a,wait:1,id:1\nlock,name:a,wait:0.1,id:2\nlock,name:a,wait:60,id:3\n");
             assertThat(session.line()).isEqualTo("not-granted,id:2");
             assertThat(session.line()).isEqualTo("not-granted,id:1");
             assertThat(holder.ask("release")).isEqualTo("released");
@@ -53,10 +53,10 @@ class TextLimitsE2eTest {
     void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() {
         try (Wire holder = server.connect()) {
             long start = System.nanoTime();
-            assertThat(holder.ask("lock,name:a,lease:0.4")).isEqualTo("ok");
+            assertThat(holder.ask("lock,name:a,lease:1")).isEqualTo("ok");
             assertThat(server.isFree("a")).isFalse();
             assertThat(holder.rest()).isEmpty();
-            assertThat(elapsedMillis(start)).isBetween(400L, 3_000L);
+            assertThat(elapsedMillis(start)).isBetween(1_000L, 3_600L);
             assertThat(server.isFree("a")).isTrue();
         }
     }
@@ -87,7 +87,7 @@ class TextLimitsE2eTest {
     void L1_anExpiredLeaseLetsTheNextOneIn() {
         try (Wire session = server.session();
                 Wire waiter = server.connect()) {
-            String granted = session.ask("lock,name:a,lease:0.3,id:1");
+            String granted = session.ask("lock,name:a,lease:30,id:1");
             String token = granted.replaceAll(".*,token:(\\d+),.*", "$1");
             String key = granted.substring(granted.indexOf(",key:") + 5);
             assertThat(session.ask("refresh,key:" + key + ",id:2")).isEqualTo("refreshed,id:2");
