@@ -7,6 +7,7 @@ import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,22 +38,44 @@ final class HistoryFile {
         this.history = history;
     }
 
-    /** Reads the events of earlier runs into the history. Skips lines that a crash has damaged. */
+    /** Reads the events of earlier runs into the history. Warns of lines that it cannot read, and skips them. */
     void read() {
         if (!Files.exists(file)) {
             return;
         }
         // This reader replaces damaged characters. Others end there, and would lose the rest.
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
-            EventLines.read(lines.lines()).forEach(history::restore);
+            EventLines.read(lines.lines(), history::restore).ifPresent(this::warnOfSkipped);
         } catch (IOException | UncheckedIOException unreadable) {
             warn(unreadable);
+        }
+    }
+
+    private void warnOfSkipped(String lines) {
+        log.warn(
+                "Cannot read {} ({}), so the history lacks these events. A crash or a newer version may have written"
+                        + " them. Locks and records are not affected. To keep the lines, copy the file now: they are"
+                        + " dropped when it is compacted.",
+                file,
+                lines);
+    }
+
+    /** Ends a line that a crash or a full disk has cut off. Otherwise the next event would become a part of it. */
+    private void endLastLine() throws IOException {
+        try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+            if (open.length() > 0) {
+                open.seek(open.length() - 1);
+                if (open.read() != '\n') {
+                    open.write('\n');
+                }
+            }
         }
     }
 
     /** Appends events. If the file cannot be written, logs that once, and the events stay in memory only. */
     void append(List<HistoryEvent> events) {
         try {
+            endLastLine();
             write(file, events, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             if (Files.size(file) > maxBytes) {
                 Path next = file.resolveSibling(NAME + ".new");

@@ -1,8 +1,11 @@
 package io.claviger.server.history;
 
+import io.claviger.server.security.RareMessage;
 import io.claviger.wire.HistoryEvent;
 import java.io.IOException;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives each node of a cluster the events of all nodes. So the history goes on when another node leads.
@@ -18,6 +21,9 @@ final class SharedHistory {
 
     /** How many exchanges cover only new events. Then one covers all, because the clocks of the nodes differ. */
     private static final int QUICK_EXCHANGES = 12;
+
+    private static final RareMessage UNREADABLE = new RareMessage();
+    private static final Logger log = LoggerFactory.getLogger(SharedHistory.class);
 
     private final History history;
     private final HistoryTask.Leader leader;
@@ -66,6 +72,12 @@ final class SharedHistory {
     }
 
     private static void add(History history, String lines) {
-        EventLines.read(lines.lines()).forEach(history::addOfOtherNode);
+        Optional<String> skipped = EventLines.read(lines.lines(), history::addOfOtherNode);
+        if (skipped.isPresent() && UNREADABLE.isDue()) {
+            log.warn(
+                    "Cannot read the events of another node ({}), so the history of this node lacks them. If the other"
+                            + " node has a newer version, upgrade this one.",
+                    skipped.get());
+        }
     }
 }

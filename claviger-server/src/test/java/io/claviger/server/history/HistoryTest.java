@@ -135,6 +135,17 @@ class HistoryTest {
     }
 
     @Test
+    void anEventAfterALineThatWasCutOffIsKept(@TempDir Path folder) throws IOException {
+        Files.writeString(folder.resolve("history.jsonl"), "{\"number\":1,\"lo");
+        HistoryTask task = HistoryTask.start(history, Optional.of(folder), ALONE);
+        history.ended(grant("after", LONG, Cause.RELEASED));
+        task.close();
+        History next = new History();
+        HistoryTask.start(next, Optional.of(folder), ALONE).close();
+        assertThat(next.newest("", 0, 10)).extracting(HistoryEvent::lock).containsExactly("after");
+    }
+
+    @Test
     void nodesOfAClusterKnowTheEventsOfEachOther() throws IOException {
         History leader = new History();
         leader.ended(grant("a", LONG, Cause.LEASE_EXPIRED));
