@@ -170,6 +170,46 @@
               <quiet>true</quiet>
               <!-- With the class path, as the build: the server extends an internal class of Jetty. -->
               <legacyMode>true</legacyMode>
+              <!-- The API of docs/compatibility.md. lab/compatibility/check-api compares these classes with a release. -->
+              <sourceFileIncludes>
+                <include>io/claviger/*.java</include>
+                <include>io/claviger/kv/*.java</include>
+                <include>io/claviger/election/*.java</include>
+                <include>io/claviger/client/*.java</include>
+                <include>io/claviger/dynamodb/*.java</include>
+                <include>io/claviger/ldlm/*.java</include>
+                <include>io/claviger/fence/*.java</include>
+                <include>io/claviger/micrometer/*.java</include>
+                <include>io/claviger/shedlock/*.java</include>
+                <include>io/claviger/spring/*.java</include>
+                <include>io/claviger/test/*.java</include>
+                <include>io/claviger/spi/*.java</include>
+                <include>io/claviger/testkit/*.java</include>
+                <include>io/claviger/server/ClavigerServer.java</include>
+                <include>io/claviger/server/ServerConfig.java</include>
+                <include>io/claviger/server/ClusterConfig.java</include>
+                <include>io/claviger/server/LdlmConfig.java</include>
+                <include>io/claviger/server/SocketConfig.java</include>
+                <include>io/claviger/server/ListenAddress.java</include>
+                <include>io/claviger/server/FrontAddress.java</include>
+                <include>io/claviger/server/ServerStartException.java</include>
+                <include>io/claviger/server/security/Security.java</include>
+                <include>io/claviger/cli/Main.java</include>
+                <include>io/claviger/wire/HistoryEvent.java</include>
+                <include>io/claviger/tls/BadSecurityFileException.java</include>
+              </sourceFileIncludes>
+              <sourceFileExcludes>
+                <exclude>io/claviger/spi/AddressOptions.java</exclude>
+                <exclude>io/claviger/spi/Callbacks.java</exclude>
+                <exclude>io/claviger/spi/CallerDriven.java</exclude>
+                <exclude>io/claviger/spi/HandOffText.java</exclude>
+                <exclude>io/claviger/spi/LockedRun.java</exclude>
+                <exclude>io/claviger/spi/Refusals.java</exclude>
+                <exclude>io/claviger/spi/SendTime.java</exclude>
+                <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>
+                <exclude>io/claviger/client/CommandExit.java</exclude>
+                <exclude>io/claviger/dynamodb/DynamoBackendProvider.java</exclude>
+              </sourceFileExcludes>
             </configuration>
             <executions>
               <execution>

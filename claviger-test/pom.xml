@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>claviger-test</artifactId>
-  <name>Claviger for your tests</name>
+  <name>Locks for application tests</name>
   <description>Locks for the tests of applications: in memory, with a clock that the test moves.</description>
 
   <properties>

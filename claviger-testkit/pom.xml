@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>claviger-testkit</artifactId>
-  <name>Claviger testkit</name>
+  <name>Backend contract tests</name>
   <description>The contract suite that every backend passes, generators, the history checker and the fault proxy.</description>
 
   <properties>

@@ -14,8 +14,7 @@
  * <p>A lock belongs to the {@code Lease} object, never to a thread. Any thread, virtual or not, may use and close the
  * lease.
  *
- * <p>To learn how Claviger works, continue with {@link io.claviger.engine.LockMachine}. To add a backend, see
- * {@link io.claviger.spi.LockBackend}.
+ * <p>To add a backend, see {@link io.claviger.spi.LockBackend}.
  */
 @NullMarked
 package io.claviger;

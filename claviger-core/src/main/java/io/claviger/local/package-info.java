@@ -1,4 +1,8 @@
-/** Locks within one JVM, with the URI scheme {@code local:}. They use the same lock machine as every server. */
+/**
+ * Locks within one JVM, with the URI scheme {@code local:}. They use the same lock machine as every server.
+ *
+ * <p>Internal; may change in any release.
+ */
 @NullMarked
 package io.claviger.local;
 

@@ -1,4 +1,8 @@
-/** Reads the files for encrypted connections: certificates and private keys in PEM. */
+/**
+ * Reads the files for encrypted connections: certificates and private keys in PEM.
+ *
+ * <p>Internal; may change in any release.
+ */
 @NullMarked
 package io.claviger.tls;
 

@@ -5,6 +5,8 @@
  * <p>Most requests and responses are commands and events of the lock machine ({@link io.claviger.engine.Command},
  * {@link io.claviger.engine.Event}). This package adds the start and the end of a connection, and queries that change
  * nothing. Start reading at {@link io.claviger.wire.Request}. {@code docs/protocol.md} specifies the bytes.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.wire;

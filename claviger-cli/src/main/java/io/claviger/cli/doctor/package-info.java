@@ -1,4 +1,8 @@
-/** Finds faults in the configuration of this host, and says how to repair them. */
+/**
+ * Finds faults in the configuration of this host, and says how to repair them.
+ *
+ * <p>Internal; may change in any release.
+ */
 @NullMarked
 package io.claviger.cli.doctor;
 

@@ -1,5 +1,7 @@
 /**
  * {@code claviger kv}: reads and writes records. Start with {@link io.claviger.cli.kv.StoreCommand}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.cli.kv;

@@ -1,5 +1,7 @@
 /**
  * Prints text, tables and JSON to the terminal. Start with {@link io.claviger.cli.output.Table}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.cli.output;

@@ -1,6 +1,8 @@
 /**
  * {@code claviger run} and {@code claviger hold}: get a lock, keep it, and act when it is lost. Start with
  * {@link io.claviger.cli.run.RunCommand}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.cli.run;

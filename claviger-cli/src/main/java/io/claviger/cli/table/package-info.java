@@ -1,6 +1,8 @@
 /**
  * {@code claviger table}: creates, lists and deletes tables in DynamoDB. Start with
  * {@link io.claviger.cli.table.TableAction}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.cli.table;

@@ -4,6 +4,8 @@
  * tools start quickly.
  *
  * <p>The entry points are {@link TnlDo}, {@link TnlClient} and {@link ServerOptions}. The other classes support them.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.cli.tcpnetlock;

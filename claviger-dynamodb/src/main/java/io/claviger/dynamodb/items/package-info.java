@@ -2,7 +2,7 @@
  * The items of a table: what each layout stores for a name, a grant or a record, and the writes that change it. Nothing
  * here sends a request. Start with {@link io.claviger.dynamodb.items.Layout}.
  *
- * <p>This package is internal and may change in every release.
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.dynamodb.items;

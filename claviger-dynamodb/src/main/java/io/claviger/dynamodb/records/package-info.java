@@ -1,7 +1,7 @@
 /**
  * The key-value store in the layout dynalock. Start with {@link io.claviger.dynamodb.records.DynamoKeyValues}.
  *
- * <p>This package is internal and may change in every release.
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.dynamodb.records;

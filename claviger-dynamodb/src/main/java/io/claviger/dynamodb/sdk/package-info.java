@@ -1,7 +1,7 @@
 /**
  * The requests to DynamoDB, with the AWS SDK. Start with {@link io.claviger.dynamodb.sdk.SdkTable}.
  *
- * <p>This package is internal and may change in every release.
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.dynamodb.sdk;

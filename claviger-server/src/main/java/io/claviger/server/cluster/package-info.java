@@ -3,6 +3,8 @@
  *
  * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. The nodes agree on the log by
  * {@link io.claviger.server.raft.Raft}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.cluster;

@@ -3,6 +3,8 @@
  * applied and answered.
  *
  * <p>Start with {@link io.claviger.server.durable.ReplicatedSequencer}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.durable;

@@ -1,4 +1,8 @@
-/** Serves LDLM's clients over gRPC. Start with {@link io.claviger.server.grpc.GrpcFront}. */
+/**
+ * Serves LDLM's clients over gRPC. Start with {@link io.claviger.server.grpc.GrpcFront}.
+ *
+ * <p>Internal; may change in any release.
+ */
 @NullMarked
 package io.claviger.server.grpc;
 

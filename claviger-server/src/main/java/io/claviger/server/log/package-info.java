@@ -11,6 +11,8 @@
  * </pre>
  *
  * <p>Start with {@link io.claviger.server.log.FileLog}.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.log;

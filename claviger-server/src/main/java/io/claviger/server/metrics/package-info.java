@@ -1,6 +1,8 @@
 /**
  * Counts what the engine does. {@link io.claviger.server.metrics.LockMetrics} has the counters, and
  * {@link io.claviger.server.metrics.PrometheusPage} shows them to a monitoring system.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.metrics;

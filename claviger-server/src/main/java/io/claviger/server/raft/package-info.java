@@ -4,6 +4,8 @@
  *
  * <p>Start with {@link io.claviger.server.raft.Raft}. The terms are those of "In Search of an Understandable Consensus
  * Algorithm" by Ongaro and Ousterhout.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.raft;

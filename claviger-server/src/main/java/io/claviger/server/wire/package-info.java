@@ -3,6 +3,8 @@
  *
  * <p>{@link io.claviger.server.wire.NativeConnection} cuts bytes into frames. {@link io.claviger.server.wire.NativeStream} is the protocol
  * itself, without sockets and threads, so tests drive it directly.
+ *
+ * <p>Internal; may change in any release.
  */
 @NullMarked
 package io.claviger.server.wire;
