@@ -1,0 +1,92 @@
+"""Compares programs, commands and flags by their help pages, and the settings of servers."""
+import re
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Optional
+
+from place import Failure, Place, distribution_in, require
+
+# How a server prints its settings with their defaults, and how it reads that file.
+SETTINGS = [(["claviger", "serve"], "--print-config", "--config"),
+            (["ldlm-server"], "--print_yaml_template", "--config_file")]
+
+
+def help_page(place: Place, dist: Path, command: list[str]) -> Optional[str]:
+    program = dist / "bin" / command[0]
+    if not program.exists():
+        return None
+    status, out, err = place.attempt(program, *command[1:], "--help-all" if command[0] == "claviger" else "--help")
+    # For an unknown command, claviger may print the help of the command above it.
+    return out + err if status == 0 and (len(command) == 1 or " ".join(command) in out) else None
+
+
+def flags(page: str) -> set[str]:
+    """Returns the flags with which the lines of a page begin."""
+    flag = r"--?[A-Za-z][\w-]*(?:[ =][^\s,]+)?"
+    lists = re.findall(rf"^\s+({flag}(?:, +{flag})*)", page, re.M)
+    return {name for each in lists for name in re.findall(r"(?:^|, +)(--?[\w-]+)", each)}
+
+
+def subcommands(page: str) -> list[str]:
+    listed = re.search(r"^Commands:?\n((?:(?:  .*)?\n)*)", page, re.M)
+    names = re.findall(r"^  ([a-z][\w-]*)", listed[1], re.M) if listed else []
+    return [name for name in dict.fromkeys(names) if name != "help"]
+
+
+def accepted(place: Place, dist: Path, command: list[str], flag: str, page: str) -> bool:
+    """Tries a flag that the help does not list. The wrong flag behind it keeps the command from running."""
+    if flag in ("-h", "--help", "-V", "--version"):
+        return place.attempt(dist / "bin" / command[0], *command[1:], flag).status == 0
+    usage = re.search(r"Usage: (.*)", page)
+    if command[0] != "claviger" or not usage:
+        return False
+    below = [name for name in subcommands(page) if name in ("ls", "list", "status")][:1]
+    required = [word for word in re.sub(r"\[[^]]*]", "", usage[1]).split() if word == "--" or word[0].isupper()]
+    arguments = [] if below else ["--" if word == "--" else "1" for word in required]
+    status, _, err = place.attempt(dist / "bin/claviger", *command[1:], f"{flag}=1", *below, "--no-such-flag", *arguments)
+    refused = re.search(rf"(?i)(unknown option|no command after):? '?{flag}(?![\w-])", err)
+    return status == 2 and not refused and ("--no-such-flag" in err or flag in err)
+
+
+def compare_flags(place: Place, old: Path, new: Path) -> Iterator[str]:
+    commands, count = [[program.name] for program in sorted(old.glob("bin/*"))], 0
+    with ThreadPoolExecutor(2) as both:
+        for command in commands:
+            before, after = both.map(help_page, (place, place), (old, new), (command, command))
+            if before is None:
+                raise Failure(f"the release has no help for {' '.join(command)}")
+            if command[0] == "claviger":
+                commands += [[*command, name] for name in subcommands(before)]
+            if after is None:
+                yield f"{' '.join(command)} is gone"
+                continue
+            count += len(flags(before))
+            for flag in sorted(flags(before) - flags(after)):
+                if not accepted(place, new, command, flag, after):
+                    yield f"{' '.join(command)} {flag} is gone"
+    print(f"      flags: compared {count} flags of {len(commands)} commands")
+
+
+def settings(text: str) -> dict[str, str]:
+    return {key: value.strip("'\"") for key, value in re.findall(r"^([\w-]+): *(.*)$", text, re.M)}
+
+
+def compare_settings(place: Place, old: Path, new: Path) -> Iterator[str]:
+    for (program, *words), prints, reads in SETTINGS:
+        title, config = " ".join([program, *words]), place.run(old / "bin" / program, *words, prints)
+        require(settings(config), f"{title} {prints} of the release prints no settings")
+        (place.folder / "old.yaml").write_text(config)
+        status, _, err = place.attempt(new / "bin" / program, *words, reads, "old.yaml", prints)
+        if status:
+            yield f"{title} refuses the settings of the release: {err.strip()[:200]}"
+        defaults = settings(place.attempt(new / "bin" / program, *words, prints).out)
+        for key, value in settings(config).items():
+            if defaults.get(key) != value:
+                yield f"the default of {key} in {title} was {value}, and is {defaults.get(key)}"
+        print(f"      flags: compared {len(settings(config))} settings of {title}")
+
+
+def breaks(place: Place, old: Path, new: Path) -> Iterator[str]:
+    for compare in compare_flags, compare_settings:
+        yield from compare(place, distribution_in(old), distribution_in(new))

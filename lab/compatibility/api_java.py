@@ -1,0 +1,110 @@
+"""Compares the Java API with japicmp."""
+import re
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from xml.etree import ElementTree
+
+from place import ROOT, Place, jdk, require, version
+
+# japicmp calls this a break, but compiled implementations and callers of the method still link.
+HARMLESS = {"METHOD_ABSTRACT_NOW_DEFAULT"}
+
+
+def japicmp(place: Place) -> str:
+    """Returns the class path of japicmp."""
+    listed = place.folder / "japicmp.classpath"
+    fetched = subprocess.run(["mvn", "-B", "-q", "-f", ROOT / "lab/compatibility/japicmp", "dependency:build-classpath",
+                              f"-Dmdep.outputFile={listed}"], capture_output=True, text=True, check=False)
+    require(fetched.returncode == 0, f"Maven cannot fetch japicmp: {fetched.stdout[:500]}")
+    return listed.read_text()
+
+
+def jar(module: Path) -> Path:
+    file = module / f"target/{module.name}-{version(module.parent)}.jar"
+    require(file.exists(), f"{file} is missing. Run: mvn -B verify")
+    return file
+
+
+def jars(checkout: Path) -> list[Path]:
+    return [jar(module) for module in sorted(checkout.glob("claviger-*")) if (module / "src/main/java").exists()]
+
+
+def libraries(release: Path) -> list[str]:
+    """Returns the jars of other projects, with the supertypes of ours. build-release has listed them."""
+    lists = [file.read_text().strip() for file in sorted(release.glob("claviger-*/target/libraries"))]
+    return [path for path in dict.fromkeys(":".join(lists).split(":")) if path and not Path(path).name.startswith("claviger-")]
+
+
+def for_users() -> re.Pattern[str]:
+    """Returns a pattern for the names of the API's classes. The configuration of the Javadoc lists their files."""
+    listed = ElementTree.parse(ROOT / "claviger-bom/pom.xml").findall(".//{*}sourceFileIncludes/*")
+    names = [str(each.text).removesuffix(".java").replace("/", r"\.").replace("*", r"\w+") for each in listed]
+    return re.compile(rf"({'|'.join(names)})(\$.+)?")
+
+
+def incompatible(element: ElementTree.Element) -> list[str]:
+    """Returns the changes of a class or a member that break a program, in its source or in its compiled form."""
+    return [str(change.get("type")).lower().replace("_", " ") for change in element.findall("compatibilityChanges/*")
+            if "false" in (change.get("binaryCompatible"), change.get("sourceCompatible")) and change.get("type") not in HARMLESS]
+
+
+def describe(member: ElementTree.Element) -> str:
+    parameters = ", ".join(str(each.get("type")).rpartition(".")[2] for each in member.findall("parameters/*"))
+    name = member.get("name") or member.get("fullyQualifiedName") or member.tag
+    return f"{name}({parameters})" if member.tag in ("method", "constructor") else name
+
+
+def javap(place: Place, files: list[Path], *words: str) -> str:
+    return place.attempt(jdk("javap"), "-J-XX:TieredStopAtLevel=1", "-cp", ":".join(map(str, files)), *words).out
+
+
+def has_default(place: Place, files: list[Path], annotation: str, element: str) -> bool:
+    """Returns whether an element of an annotation is optional. For japicmp, it is a new abstract method."""
+    return bool(re.search(rf" {element}\(\);\n(?:    .*\n)*?    AnnotationDefault", javap(place, files, "-v", annotation)))
+
+
+def declarations(place: Place, files: list[Path], names: list[str]) -> dict[tuple[str, str, str], str]:
+    """Returns the declarations of members with their type arguments, which japicmp does not compare."""
+    found = {}
+    text = javap(place, files, "-protected", "-s", *names)
+    for name, body in re.findall(r"^(?:\w+ )*(?:class|interface) ([\w.$]+).* \{\n((?:.*\n)*?)\}$", text, re.M):
+        for member, descriptor in re.findall(r"^  (\S.*?)(?: throws .*)?;\n    descriptor: (.*)$", body, re.M):
+            plain = re.sub(r"\b(public|protected|abstract|default|static|final|synchronized|volatile) ", "", member)
+            found[name, plain.split("(")[0].split()[-1], descriptor] = plain
+    return found
+
+
+def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str]) -> Iterator[str]:
+    report, others = place.folder / "japicmp.xml", ":".join(classpath) or "."
+    # A class is missing only if the new jars use a library that the release did not.
+    place.run(jdk("java"), "-XX:TieredStopAtLevel=1", "-cp", japicmp(place), "japicmp.JApiCmp",
+              "--xml-file", report, "-a", "protected",
+              "--old", ";".join(map(str, old)), "--old-classpath", ":".join([*map(str, old), others]),
+              "--new", ";".join(map(str, new)), "--new-classpath", ":".join([*map(str, new), others]),
+              "--ignore-missing-classes", "--no-annotations")
+    pattern = for_users()
+    types = [each for each in ElementTree.parse(report).findall("classes/class")
+             if each.get("changeStatus") != "NEW" and pattern.fullmatch(each.get("fullyQualifiedName", ""))]
+    require(types, "japicmp has found no class of the API")
+    for each in types:
+        name = each.get("fullyQualifiedName", "")
+        if changes := incompatible(each):
+            yield f"{name}: {', '.join(changes)}"
+        if each.get("changeStatus") != "REMOVED":
+            for member in [*each.findall("superclass"), *each.findall("*/*")]:
+                changes = incompatible(member)
+                optional = changes == ["method abstract added to class"] and has_default(place, new, name, member.get("name", ""))
+                if changes and not optional:
+                    yield f"{name}: {describe(member)}: {', '.join(changes)}"
+    names = [each.get("fullyQualifiedName", "") for each in types]
+    before, after = declarations(place, old, names), declarations(place, new, names)
+    require(before, "javap has found no member of the API")
+    for key, was in before.items():
+        if after.get(key, was) != was:
+            yield f"{key[0]}: {was} is now {after[key]}"
+    print(f"      java: compared {len(types)} types")
+
+
+def breaks(place: Place, old: Path, new: Path) -> Iterator[str]:
+    return compare(place, jars(old), jars(new), libraries(old))

@@ -1,0 +1,187 @@
+"""Starts and ends the programs that the checks need. All of them stay on loopback."""
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple, Optional, TypeVar
+from xml.etree import ElementTree
+
+ROOT = Path(__file__).resolve().parents[2]
+PATIENCE = 120  # seconds for one step, on a busy machine
+
+Json = Any
+Process = subprocess.Popen[str]
+T = TypeVar("T")
+
+
+class Failure(Exception):
+    """A check has failed, or cannot run."""
+
+
+class Result(NamedTuple):
+    status: int
+    out: str
+    err: str
+
+
+def require(condition: object, message: str) -> None:
+    if not condition:
+        raise Failure(message)
+
+
+def until(condition: Callable[[], Optional[T]], what: str) -> T:
+    end = time.monotonic() + PATIENCE
+    while not (result := condition()):
+        require(time.monotonic() < end, f"waited {PATIENCE} s for {what}")
+        time.sleep(0.2)
+    return result
+
+
+def jdk(program: str) -> Path:
+    return Path(os.environ["JAVA_HOME"], "bin", program) if os.environ.get("JAVA_HOME") else Path(program)
+
+
+def version(checkout: Path) -> str:
+    return ElementTree.parse(checkout / "claviger-bom/pom.xml").findtext("{*}version", "")
+
+
+def distribution_in(checkout: Path) -> Path:
+    return checkout / f"claviger-cli/target/claviger-{version(checkout)}"
+
+
+def distribution() -> Path:
+    """Returns the distribution in DIST, or else that of this checkout, which is built if it is outdated."""
+    if os.environ.get("DIST"):
+        return Path(os.environ["DIST"]).resolve()
+    built = subprocess.run([ROOT / "claviger", "--version"], stdout=subprocess.DEVNULL, check=False)
+    require(built.returncode == 0, "the distribution cannot be built, see above")
+    return distribution_in(ROOT)
+
+
+class Place:
+    """A temporary folder, and the processes that were started in it. It uses ten ports from `port` on:
+    three for the nodes of each of two clusters, three for clients, and one for the emulator of DynamoDB."""
+
+    def __init__(self, dist: Path, port: int = 0) -> None:
+        require((dist / "bin/claviger").exists(), f"{dist} is not a distribution: it has no bin/claviger")
+        self.dist, self.port = dist, port
+        self.folder = Path(tempfile.mkdtemp(prefix="claviger-compatibility-"))
+        self.processes: list[Process] = []
+        self.env = {name: value for name, value in os.environ.items()
+                    if not name.upper().startswith(("CLAVIGER_", "LDLM_", "TCPNETLOCK_", "AWS_", "XDG_"))
+                    and not name.upper().endswith("_PROXY")}
+        self.env.update(HOME=str(self.folder), TMPDIR=str(self.folder), LC_ALL="C.UTF-8", AWS_REGION="eu-west-1",
+                        AWS_EC2_METADATA_DISABLED="true", AWS_ACCESS_KEY_ID="x", AWS_SECRET_ACCESS_KEY="x",
+                        AWS_CONFIG_FILE=os.devnull)
+        signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+
+    def __enter__(self) -> "Place":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.kill_all()
+        shutil.rmtree(self.folder)
+
+    def start(self, *command: object, java: str = "", **streams: Any) -> Process:
+        env = {**self.env, "AWS_ENDPOINT_URL": self.endpoint, **({"CLAVIGER_JAVA_OPTS": java} if java else {})}
+        streams.setdefault("stdin", subprocess.DEVNULL)
+        process = subprocess.Popen([str(word) for word in command], env=env, cwd=self.folder, encoding="utf-8",
+                                   errors="replace", **streams)
+        self.processes.append(process)
+        return process
+
+    def kill_all(self) -> None:
+        for process in self.processes:
+            process.kill()
+        while self.processes:
+            self.processes.pop().wait()
+
+    def attempt(self, *command: object) -> Result:
+        process = self.start(*command, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        out, err = process.communicate(timeout=PATIENCE)
+        return Result(process.returncode, out, err)
+
+    def run(self, *command: object, status: int = 0) -> str:
+        """Returns the output of a command, which must end with this status."""
+        result = self.attempt(*command)
+        words = " ".join([Path(str(command[0])).name, *map(str, command[1:3])])
+        require(result.status == status, f"{words} ended with {result.status}: {result.err.strip()[:300]}")
+        return result.out
+
+    def claviger(self, *words: object, status: int = 0) -> str:
+        return self.run(self.dist / "bin/claviger", *words, status=status)
+
+    # Servers
+
+    def url(self, nodes: Sequence[int] = (0,), label: str = "admin") -> str:
+        hosts = ",".join(f"127.0.0.1:{self.port + 6 + node}" for node in nodes)
+        return f"claviger://{hosts}?label={label}&connect-timeout=60s"
+
+    def log(self, node: int) -> str:
+        """Returns the output of the newest server with this number."""
+        return (self.folder / f"server-{node}.log").read_text("utf-8", "replace")
+
+    def start_server(self, dist: Path, *options: object, node: int = 0, java: str = "") -> Process:
+        with (self.folder / f"server-{node}.log").open("w") as log:
+            server = self.start(dist / "bin/claviger", "serve", "--text-port", self.port + 6 + node, *options,
+                                stdout=log, stderr=log, java=f"-Xmx512m -XX:TieredStopAtLevel=1 {java}")
+        until(lambda: "ready" in self.log(node).splitlines() or server.poll() is not None, "the server")
+        require(server.poll() is None, f"the server does not start: {self.log(node).strip()[-300:]}")
+        return server
+
+    def serve(self, directory: Path, *options: object, node: int = 0, java: str = "") -> Process:
+        return self.start_server(self.dist, "--data-dir", directory, "--grpc-port", "off", "--http-port", "off",
+                                 "--ipc-socket", "off", *options, node=node, java=java)
+
+    def serve_node(self, folder: Path, members: dict[str, str], name: str, java: str = "") -> Process:
+        cluster = ",".join(f"{node}={address}" for node, address in members.items())
+        return self.serve(folder / name, "--node", name, "--cluster", cluster, node=list(members).index(name), java=java)
+
+    def leader(self, url: str, followers: int) -> str:
+        """Waits until a node leads and so many follow. Returns the name of the leader."""
+        def look() -> Optional[str]:
+            status = self.attempt(self.dist / "bin/claviger", "cluster", "status", "--url", url)
+            rows = [line.split() for line in status.out.splitlines()]
+            leaders = [row[0] for row in rows if row[2:] == ["leads"]]
+            return leaders[0] if leaders and sum(row[2:] == ["follows"] for row in rows) == followers else None
+        return until(look, f"a leader with {followers} followers")
+
+    @staticmethod
+    def stop(server: Process) -> None:
+        server.terminate()
+        require(server.wait(PATIENCE) == 0, f"the server ended with {server.returncode}")
+
+    # DynamoDB
+
+    @property
+    def endpoint(self) -> str:
+        return f"http://127.0.0.1:{self.port + 9}"
+
+    def emulator(self) -> None:
+        fetched = subprocess.run([ROOT / "lab/dynamodb", "fetch"], check=False)
+        require(fetched.returncode == 0, "there is no emulator of DynamoDB, see above")
+
+        def listens() -> bool:
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", self.port + 9)) == 0
+        require(not listens(), f"port {self.port + 9} is in use")
+        self.start(ROOT / "lab/target/dynamodb/dynoxide", "serve", "--host", "127.0.0.1", "--port", self.port + 9,
+                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        until(listens, "the emulator")
+
+    def dynamodb(self, action: str, **body: Json) -> Json:
+        request = urllib.request.Request(self.endpoint, json.dumps(body).encode(), {
+            "Content-Type": "application/x-amz-json-1.0", "X-Amz-Target": f"DynamoDB_20120810.{action}",
+            "X-Amz-Date": "20260101T000000Z",
+            "Authorization": "AWS4-HMAC-SHA256 Credential=x/20260101/eu-west-1/dynamodb/aws4_request, "
+                             "SignedHeaders=host, Signature=0"})
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
+            return json.load(answer)
