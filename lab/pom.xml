@@ -139,26 +139,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>full</id>
-      <dependencies>
-        <dependency>
-          <!-- Only for the order of the modules: the crash test runs the distribution. -->
-          <groupId>io.claviger</groupId>
-          <artifactId>claviger-cli</artifactId>
-          <version>${project.version}</version>
-          <type>pom</type>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

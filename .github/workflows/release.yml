@@ -22,14 +22,11 @@ jobs:
           [ "v$(sed -n 's|.*<version>\(.*\)</version>.*|\1|p' pom.xml | head -n 1)" = "$GITHUB_REF_NAME" ]
           ! grep -n OWNER SECURITY.md claviger-bom/pom.xml
 
-      - name: Build and test the packages
+      - name: Rehearse the release, and build and test the packages
         run: |
           echo "JAVA_HOME=$JAVA_HOME_17_X64" >>"$GITHUB_ENV"
           export JAVA_HOME=$JAVA_HOME_17_X64
-          sudo apt-get update
-          sudo apt-get install -y debootstrap systemd-container
-          deploy/package
-          sudo deploy/package test
+          .ci/release
 
       - name: The same bytes when built again
         run: |

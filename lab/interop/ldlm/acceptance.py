@@ -1,5 +1,6 @@
 """The acceptance cases of the specification that are about disconnects, and what an operator sees."""
 
+import os
 import random
 import signal
 import threading
@@ -13,7 +14,7 @@ from ldlm_lock import listed, tool
 from wire import fresh
 from wire_cases import wire_case
 
-DISCONNECTS = 10000
+DISCONNECTS = int(os.environ.get('LDLM_DISCONNECTS', 10000))
 CLIENTS = 50
 
 
@@ -44,7 +45,7 @@ def nothing_left(server, names):
             wait_until(lambda name=name: not wire.is_held(name), name + ' to be free')
 
 
-@wire_case('A3 unlock in flight and disconnect, 10,000 times over 50 clients', defect='section 8.1, 1')
+@wire_case('A3 unlock in flight and disconnect, over 50 clients', defect='section 8.1, 1')
 def unlock_in_flight(_, server):
     prefix = fresh('a3')
 
@@ -68,7 +69,7 @@ def unlock_in_flight(_, server):
     return '%d disconnects' % DISCONNECTS
 
 
-@wire_case('A4 grants that race a disconnect, 10,000 times over 50 clients: none is left', defect='section 8.1, 2')
+@wire_case('A4 grants that race a disconnect, over 50 clients: none is left', defect='section 8.1, 2')
 def grants_in_flight(_, server):
     prefix = fresh('a4')
     contested = ['%s-all-%d' % (prefix, which) for which in range(10)]

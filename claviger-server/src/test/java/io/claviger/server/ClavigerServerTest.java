@@ -55,7 +55,9 @@ class ClavigerServerTest {
 
     @Test
     void aPrivilegedPortIsSaidInOneLine() {
-        assumeThat(System.getProperty("user.name")).isNotEqualTo("root");
+        assumeThat(System.getProperty("user.name"))
+                .as("root may use every port")
+                .isNotEqualTo("root");
         assertThatThrownBy(() -> ClavigerServer.start(config("127.0.0.1", 1)))
                 .isInstanceOf(ServerStartException.class)
                 .hasMessage("the text front cannot listen on 127.0.0.1:1: permission denied");

@@ -165,7 +165,7 @@ public final class CrashTest {
     private void skip(Accident accident, boolean isPossible, String reason) {
         if (!isPossible) {
             possible.remove(accident);
-            System.out.println("skipped: " + accident + ", since " + reason);
+            System.out.println("skip: the accident " + accident + ": " + reason);
         }
     }
 

@@ -1,0 +1,77 @@
+# shellcheck shell=bash
+# Runs the steps of a script, each within its own time budget, and collects their times and what they skip.
+# A line "skip: WHAT: REASON" in the output of a step enters the list of skips.
+# A script that includes this file calls `step` for each step, and then `finish`. It may define `clean_up`.
+
+work=$(mktemp -d) || exit 1
+: >"$work/times"
+: >"$work/skips"
+current=start
+declare -A running budgets beginnings
+
+fail() {
+  echo "CI FAILED at '$current': $1" >&2
+  exit 1
+}
+
+end() {
+  for process in "${running[@]}"; do
+    { kill "$process" && wait "$process"; } 2>/dev/null
+  done
+  if declare -F clean_up >/dev/null; then clean_up; fi
+  rm -rf "$work"
+}
+trap end EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
+
+# The output of a step goes to a file, because a process that it leaves behind would keep a pipe open.
+output_of() { echo "$work/step-${1//[^a-zA-Z0-9]/-}"; }
+
+start() { # NAME SECONDS COMMAND...: starts a step that runs beside the next ones, until `await NAME`
+  local name=$1 output
+  output=$(output_of "$name")
+  budgets[$name]=$2
+  beginnings[$name]=$EPOCHSECONDS
+  shift 2
+  : >"$output"
+  # The shell lets background processes ignore INT and QUIT, and some tests send these signals.
+  env --default-signal timeout --kill-after=20 "${budgets[$name]}" "$@" >>"$output" 2>&1 </dev/null &
+  running[$name]=$!
+}
+
+await() { # NAME: shows the output of a step, and ends the script unless the step succeeds
+  local output status ended was_running=
+  current=$1
+  output=$(output_of "$current")
+  echo "=== $current (after $SECONDS s)"
+  ! kill -0 "${running[$current]}" 2>/dev/null || was_running=yes
+  tail -n +1 -f -s 0.1 --pid="${running[$current]}" "$output" &
+  wait "${running[$current]}"
+  status=$?
+  unset 'running[$current]'
+  wait $!
+  if [ -n "$was_running" ]; then ended=$EPOCHSECONDS; else ended=$(date -r "$output" +%s); fi
+  case $status in
+    0) ;;
+    124) fail "it did not end within its budget of ${budgets[$current]} s" ;;
+    137) fail "it was killed, perhaps at the end of its budget of ${budgets[$current]} s" ;;
+    *) fail "it ended with status $status, see above" ;;
+  esac
+  printf '%5d s of %4d  %s\n' $((ended - ${beginnings[$current]})) "${budgets[$current]}" "$current" >>"$work/times"
+  sed -n 's/^skip: //p' "$output" >>"$work/skips"
+}
+
+step() { # NAME SECONDS COMMAND...
+  start "$@"
+  await "$1"
+}
+
+finish() {
+  for name in "${!running[@]}"; do await "$name"; done
+  echo "=== times and budgets"
+  cat "$work/times"
+  echo "=== skipped"
+  awk '!seen[$0]++' "$work/skips" | tee "$work/listed"
+  echo "CI OK in $((SECONDS / 60)) min $((SECONDS % 60)) s, with $(wc -l <"$work/listed") lines of skips"
+}

@@ -1,0 +1,62 @@
+"""Tests that CI fails when it should, and that it lists what it skips."""
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+import maven_skips
+
+HERE = Path(__file__).resolve().parent
+
+
+def ci(steps):
+    ran = subprocess.run(["bash", "-uc", f". ./steps.sh; {steps}; finish"], cwd=HERE, capture_output=True, text=True, timeout=120)
+    return ran.returncode, ran.stdout + ran.stderr
+
+
+class StepsTest(unittest.TestCase):
+    def assert_fails(self, steps, message):
+        status, output = ci(f"{steps}; step later 60 true")
+        self.assertEqual(1, status)
+        self.assertIn(message, output)
+        self.assertNotIn("later", output)
+        self.assertNotIn("CI OK", output)
+        return output
+
+    def test_a_step_that_fails_runs_once_and_fails_ci(self):
+        output = self.assert_fails("step one 60 sh -c 'echo ran; exit 3'", "CI FAILED at 'one': it ended with status 3")
+        self.assertEqual(1, output.splitlines().count("ran"))
+
+    def test_a_timeout_fails_ci(self):
+        self.assert_fails("step slow 1 sleep 100", "CI FAILED at 'slow': it did not end within its budget of 1 s")
+
+    def test_a_timeout_fails_ci_even_if_the_command_then_ends_with_0(self):
+        self.assert_fails("""step slow 1 sh -c 'trap "exit 0" TERM; sleep 100 & wait'""", "budget of 1 s")
+
+    def test_a_step_beside_others_fails_ci_too(self):
+        self.assert_fails("start 'a b' 60 false; step one 60 sleep 0.3; await 'a b'", "CI FAILED at 'a b': it ended with status 1")
+        status, output = ci("start forgotten 1 sleep 100")
+        self.assertEqual(1, status)
+        self.assertIn("budget of 1 s", output)
+
+    def test_the_last_lines_give_times_and_skips(self):
+        status, output = ci("step one 60 echo 'skip: a: no tool'; step two 70 printf 'skip: a: no tool\\nskip: b: root\\n'")
+        self.assertEqual(0, status)
+        self.assertRegex(output, r"s of +60  one\n.* s of +70  two\n=== skipped\na: no tool\nb: root\nCI OK in \d+ min \d+ s, with 2 lines of skips\n$")
+
+
+class MavenSkipsTest(unittest.TestCase):
+    def test_disabled_tests_and_failed_assumptions_are_listed(self):
+        with tempfile.TemporaryDirectory() as root:
+            self.assertRaises(SystemExit, list, maven_skips.skips(Path(root)))
+            reports = Path(root, "examples/shop/target/surefire-reports")
+            reports.mkdir(parents=True)
+            (reports / "TEST-a.xml").write_text("""<testsuite>
+                <testcase classname="p.ATest" name="passes"/>
+                <testcase classname="p.ATest" name="disabled"><skipped message="no JAVA25_HOME"/></testcase>
+                <testcase classname="p.CTest" name="a"><skipped message="this backend has no SEMAPHORES"/></testcase>
+                <testcase classname="p.CTest" name="b"><skipped message="this backend cannot revoke"/></testcase>
+                <testcase classname="p.BTest" name=""><skipped>org.opentest4j.TestAbortedException: Assumption failed: no mysql
+                    at p.BTest.start</skipped></testcase></testsuite>""")
+            self.assertEqual(["ATest.disabled: no JAVA25_HOME", "BTest: no mysql",
+                              "CTest: 2 tests of the contract do not apply to this backend"], list(maven_skips.skips(Path(root))))
