@@ -210,6 +210,14 @@
                 <exclude>io/claviger/client/CommandExit.java</exclude>
                 <exclude>io/claviger/dynamodb/DynamoBackendProvider.java</exclude>
               </sourceFileExcludes>
+              <!-- The module's own jar supplies the internal classes that those files import. -->
+              <additionalDependencies>
+                <dependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${project.version}</version>
+                </dependency>
+              </additionalDependencies>
             </configuration>
             <executions>
               <execution>
