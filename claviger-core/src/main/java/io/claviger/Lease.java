@@ -24,8 +24,14 @@ public interface Lease extends AutoCloseable {
     /** Returns the name of the lock. */
     String name();
 
-    /** Returns whether this holder is alone. Others may hold a read lock, or other permits of a semaphore. */
-    boolean isExclusive();
+    /**
+     * Returns whether this holder is alone. Others may hold a read lock, or other permits of a semaphore.
+     *
+     * <p>The default implementation returns false, because it cannot know that the holder is alone.
+     */
+    default boolean isExclusive() {
+        return false;
+    }
 
     /**
      * Returns the fencing token of this grant. It stays the same as long as the lease is held (SPEC S3).
@@ -89,18 +95,34 @@ public interface Lease extends AutoCloseable {
      * renewal is confirmed. A shorter one counts at once, because the renewal may take effect even if its answer is
      * lost.
      *
+     * <p>The default implementation throws {@link UnsupportedOperationException}.
+     *
      * @param length the new length, from {@link LockOptions#MIN_LEASE} to {@link LockOptions#MAX_LEASE}; some backends
      *     have a higher minimum
      * @throws IllegalArgumentException if the length is not allowed; nothing was renewed
-     * @throws UnsupportedOperationException if the grant has no lease; nothing was renewed
+     * @throws UnsupportedOperationException if the grant has no lease, or its length cannot be changed; nothing was
+     *     renewed
      * @throws LeaseLostException as {@link #renew()}
      * @throws IllegalStateException as {@link #renew()}
      * @throws IndeterminateException as {@link #renew()}
      */
-    void renew(Duration length);
+    default void renew(Duration length) {
+        throw lengthIsFixed();
+    }
 
-    /** Like {@link #renew(Duration)}, without blocking. The future fails with the exceptions of {@code renew}. */
-    CompletableFuture<Void> renewAsync(Duration length);
+    /**
+     * Like {@link #renew(Duration)}, without blocking. The future fails with the exceptions of {@code renew}.
+     *
+     * <p>The future of the default implementation fails with {@link UnsupportedOperationException}.
+     */
+    default CompletableFuture<Void> renewAsync(Duration length) {
+        return CompletableFuture.failedFuture(lengthIsFixed());
+    }
+
+    private UnsupportedOperationException lengthIsFixed() {
+        return new UnsupportedOperationException(
+                getClass().getName() + " cannot change the length of a lease. Call renew() without a length");
+    }
 
     /**
      * Releases the permits. They are free at once, or when the minimum time from {@link LockOptions#atLeast} has
@@ -151,6 +173,10 @@ public interface Lease extends AutoCloseable {
     /**
      * Closes a lease under which no work was done. The minimum time from {@link LockOptions#atLeast} does not count, so
      * the permits are free at once. This also frees the permits of a lost lease whose minimum time is still running.
+     *
+     * <p>The default implementation calls {@link #close()}, so the permits stay taken for a minimum time.
      */
-    void closeUnused();
+    default void closeUnused() {
+        close();
+    }
 }
