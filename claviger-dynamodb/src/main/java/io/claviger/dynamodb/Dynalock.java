@@ -183,7 +183,8 @@ public final class Dynalock implements AutoCloseable {
      *
      * @param in a record of strings, numbers, booleans, enums and records, and of a {@code List} or an {@link Optional}
      *     of these
-     * @throws IllegalArgumentException if a component cannot be converted, or a number has more than 38 digits
+     * @throws IllegalArgumentException if a component is null or cannot be converted, or a number has more than 38
+     *     digits
      */
     public static AttributeValue marshalStruct(Record in) {
         return GoStructs.marshal(in);

@@ -16,6 +16,7 @@ import io.claviger.dynamodb.items.Item;
 import io.claviger.dynamodb.items.ItemJson;
 import io.claviger.dynamodb.sdk.Attributes;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -33,16 +34,19 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
  * read as an empty list.
  */
 final class GoStructs {
-    private static final Gson GSON =
-            new GsonBuilder().registerTypeAdapterFactory(new Optionals()).create();
+    private static final Gson GSON = new GsonBuilder()
+            .registerTypeAdapterFactory(new ExactScalars())
+            .registerTypeAdapterFactory(new Optionals())
+            .create();
 
     private GoStructs() {}
 
     static AttributeValue marshal(Record in) {
         ItemJson.Document struct;
         try {
+            refuseNulls(in, in.getClass(), "$");
             struct = ItemJson.read(GSON.toJson(in));
-        } catch (RuntimeException unsupported) {
+        } catch (RuntimeException | ReflectiveOperationException unsupported) {
             throw new IllegalArgumentException(
                     in.getClass().getSimpleName() + " cannot be converted: " + unsupported.getMessage(), unsupported);
         }
@@ -52,6 +56,33 @@ final class GoStructs {
         throw new IllegalArgumentException(in.getClass().getSimpleName()
                 + " cannot be an item's map: DynamoDB has numbers of at most 38 digits, and at most "
                 + ItemJson.MAX_DEPTH + " levels");
+    }
+
+    /** Refuses a null that gson would leave out, and that {@link #unmarshal} would not read as null. */
+    private static void refuseNulls(@Nullable Object value, Type type, String place)
+            throws ReflectiveOperationException {
+        Type raw = type instanceof ParameterizedType generic ? generic.getRawType() : type;
+        if (value == null && (type instanceof Class<?> || raw == List.class || raw == Optional.class)) {
+            throw new IllegalArgumentException(place + " is null. Use an Optional for a value that may be missing");
+        }
+        if (value instanceof Record) {
+            for (RecordComponent component : value.getClass().getRecordComponents()) {
+                Method accessor = component.getAccessor();
+                // A public record of a module that does not open its package is readable too.
+                var unused = accessor.trySetAccessible();
+                refuseNulls(accessor.invoke(value), component.getGenericType(), place + "." + component.getName());
+            }
+        } else if (type instanceof ParameterizedType generic) {
+            Type content = generic.getActualTypeArguments()[0];
+            if (value instanceof List<?> items) {
+                int index = 0;
+                for (Object item : items) {
+                    refuseNulls(item, content, place + "[" + index++ + "]");
+                }
+            } else if (value instanceof Optional<?> optional && optional.isPresent()) {
+                refuseNulls(optional.get(), content, place);
+            }
+        }
     }
 
     static <T extends Record> T unmarshal(AttributeValue item, Class<T> type) {
