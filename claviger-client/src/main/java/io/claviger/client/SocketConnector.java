@@ -6,7 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
@@ -32,9 +31,6 @@ final class SocketConnector implements Connector {
     /** A caller runs at most this many tasks. The background thread runs the others. */
     private static final int MAX_TASKS_IN_A_ROW = 256;
 
-    /** After this many waits without another thread that waits too, callers use the socket themselves again. */
-    private static final int WAITS_ALONE = 64;
-
     private final @Nullable SSLContext tls;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
@@ -42,14 +38,7 @@ final class SocketConnector implements Connector {
     /** Whether the background thread was asked to run the tasks, and has not begun yet. */
     private final AtomicBoolean called = new AtomicBoolean();
 
-    /** How many threads wait for an answer now. */
-    private final AtomicInteger waiting = new AtomicInteger();
-
-    /** How many waits have begun without another one at the same time, since the background thread was last needed. */
-    private final AtomicInteger waitsAlone = new AtomicInteger();
-
-    /** Whether the background thread writes and reads for all threads of this client. */
-    private volatile boolean shared;
+    private final SocketSharing sharing = new SocketSharing();
 
     private volatile @Nullable SocketStream current;
     private volatile @Nullable Throwable broken;
@@ -72,7 +61,7 @@ final class SocketConnector implements Connector {
     public void execute(Runnable task) {
         tasks.add(task);
         // A virtual thread could lose its carrier thread while it runs the tasks, and all others would wait.
-        if (BackgroundThread.isCurrent() || (!shared && !isVirtual(Thread.currentThread()))) {
+        if (BackgroundThread.isCurrent() || (!isShared() && !isVirtual(Thread.currentThread()))) {
             runTasks();
         } else if (runner.get() == null && called.compareAndSet(false, true)) {
             // A thread that runs tasks now will find this one too.
@@ -146,12 +135,10 @@ final class SocketConnector implements Connector {
             return;
         }
         Thread me = Thread.currentThread();
-        boolean alone = waiting.incrementAndGet() == 1;
+        boolean alone = sharing.beginWait();
         try {
             // A virtual thread that blocks on a socket would occupy its carrier thread.
-            if (alone && !isVirtual(me)) {
-                countWaitAlone();
-            } else {
+            if (!alone || isVirtual(me) || !sharing.countWaitAlone()) {
                 readInBackground();
             }
             var unused = future.whenComplete((value, failure) -> wake(me));
@@ -172,28 +159,15 @@ final class SocketConnector implements Connector {
         } catch (InterruptedException interrupted) {
             me.interrupt();
         } finally {
-            waiting.decrementAndGet();
-        }
-    }
-
-    /** Counts a wait during which no other thread waits. After enough of them, callers read the socket themselves again. */
-    private void countWaitAlone() {
-        if (shared && waitsAlone.incrementAndGet() > WAITS_ALONE) {
-            shared = false;
-            if (waiting.get() > 1) {
-                // Another thread has begun to wait meanwhile, and may have seen the old value.
-                readInBackground();
-            }
+            sharing.endWait();
         }
     }
 
     @Override
     public void readInBackground() {
-        waitsAlone.set(0);
-        if (shared) {
+        if (!sharing.share()) {
             return;
         }
-        shared = true;
         SocketStream stream = current;
         if (stream != null) {
             stream.stopReader();
@@ -209,7 +183,7 @@ final class SocketConnector implements Connector {
                 return;
             }
             SocketStream stream = current;
-            boolean read = !shared && stream != null && stream.readFor(future, left);
+            boolean read = !isShared() && stream != null && stream.readFor(future, left);
             if (!read && limitNanos == Long.MAX_VALUE) {
                 // Without a timer, which would cost time.
                 LockSupport.park(this);
@@ -236,12 +210,12 @@ final class SocketConnector implements Connector {
 
     /** Returns whether the background thread writes and reads for all threads of this client. */
     boolean isShared() {
-        return shared;
+        return sharing.isShared();
     }
 
     /** Returns whether a single thread waits, which reads the socket itself or is about to. */
     boolean isReadByCaller() {
-        return !shared && waiting.get() > 0;
+        return sharing.isReadByCaller();
     }
 
     // ------------------------------------------------------------------------------------------ connections

@@ -150,8 +150,11 @@ class SharedConnectionTest {
                     () -> client.keyValues().putAsync("mixed", Value.text("value")),
                     () -> client.keyValues().forEachEntryAsync("mixed", entry -> {}));
             for (Supplier<CompletableFuture<?>> call : calls) {
-                // A call counts as a wait only if its answer has not arrived yet, so the number of calls varies.
-                for (int i = 0; i < 50 || (connector.isShared() && i < 50_000); i++) {
+                // A real call counts as a wait only if its answer has not arrived yet. These waits always count.
+                for (int i = 0; i <= SocketSharing.WAITS_ALONE; i++) {
+                    connector.await(new CompletableFuture<>(), 0);
+                }
+                for (int i = 0; i < 50; i++) {
                     client.lock("mixed").acquire().release();
                 }
                 assertThat(connector.isShared()).isFalse();
