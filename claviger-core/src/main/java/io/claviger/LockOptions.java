@@ -65,6 +65,15 @@ public record LockOptions(
         }
     }
 
+    /**
+     * Creates options without a minimum time.
+     *
+     * @throws IllegalArgumentException if the lease or the actor is not allowed
+     */
+    public LockOptions(Optional<Duration> lease, Renewal renewal, Optional<String> actor) {
+        this(lease, renewal, actor, Optional.empty());
+    }
+
     /** Returns options with a lease that the client renews automatically. */
     public static LockOptions lease(Duration lease) {
         return new LockOptions(Optional.of(lease), Renewal.AUTOMATIC, Optional.empty(), Optional.empty());

@@ -121,7 +121,21 @@ public final class RemoteAdmin implements AutoCloseable {
             Optional<String> actor,
             boolean parked,
             boolean kept,
-            Optional<String> key) {}
+            Optional<String> key) {
+        /** Creates a claim that is not kept for a minimum time, and whose key is unknown. */
+        public Claim(
+                long session,
+                String label,
+                int permits,
+                OptionalLong token,
+                Duration age,
+                Optional<Duration> leaseLeft,
+                boolean revoked,
+                Optional<String> actor,
+                boolean parked) {
+            this(session, label, permits, token, age, leaseLeft, revoked, actor, parked, false, Optional.empty());
+        }
+    }
 
     /**
      * A step of a suspected deadlock: an actor or a session that waits for a name.

@@ -45,6 +45,22 @@ public record LdlmConfig(
         atLeast(MILLISECOND, keepAliveWithin, "the time for a sign of life");
     }
 
+    /**
+     * Creates settings with the defaults for a restart.
+     *
+     * @throws IllegalArgumentException if a duration is too short
+     */
+    public LdlmConfig(
+            boolean keepOnDisconnect, Duration restSessionIdle, Duration keepAliveEvery, Duration keepAliveWithin) {
+        this(
+                keepOnDisconnect,
+                DEFAULT.keepOnRestart,
+                DEFAULT.leaseAfterRestart,
+                restSessionIdle,
+                keepAliveEvery,
+                keepAliveWithin);
+    }
+
     /** Returns the same settings, but with this value of {@link #keepOnDisconnect()}. */
     public LdlmConfig withKeepOnDisconnect(boolean keep) {
         return new LdlmConfig(keep, keepOnRestart, leaseAfterRestart, restSessionIdle, keepAliveEvery, keepAliveWithin);
@@ -54,6 +70,11 @@ public record LdlmConfig(
     public LdlmConfig withRestSessionIdle(Duration idle) {
         return new LdlmConfig(
                 keepOnDisconnect, keepOnRestart, leaseAfterRestart, idle, keepAliveEvery, keepAliveWithin);
+    }
+
+    /** Returns the same settings with other values of {@link #keepAliveEvery()} and {@link #keepAliveWithin()}. */
+    public LdlmConfig withKeepAlive(Duration every, Duration within) {
+        return new LdlmConfig(keepOnDisconnect, keepOnRestart, leaseAfterRestart, restSessionIdle, every, within);
     }
 
     private static void atLeast(Duration shortest, Duration actual, String what) {

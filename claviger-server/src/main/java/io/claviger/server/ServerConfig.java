@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * The settings of a server. Immutable; {@link #builder()} starts with the defaults.
  *
  * @param text the address for clients of the text protocol and of the native protocol
- * @param nativeProtocol whether the server accepts clients of the native protocol
- * @param grpc the address for clients of LDLM over gRPC
+ * @param nativeProtocol whether the text port and the gRPC port accept clients of the native protocol
+ * @param grpc the address for clients of LDLM over gRPC, and of the native protocol
  * @param http the address for clients of LDLM over HTTP
  * @param console whether the server keeps a history, and the HTTP front also serves the console, its API, metrics and
  *     health
@@ -81,6 +81,38 @@ public record ServerConfig(
         }
     }
 
+    /**
+     * Creates the settings of a single server that accepts the native protocol, keeps its state in memory, and has no
+     * console.
+     *
+     * @throws IllegalArgumentException if a number is out of range
+     */
+    public ServerConfig(
+            ListenAddress text,
+            ListenAddress grpc,
+            ListenAddress http,
+            Optional<SocketConfig> socket,
+            boolean allowShutdown,
+            LdlmConfig ldlm,
+            int maxConnections,
+            int eventLoops,
+            Security security) {
+        this(
+                text,
+                true,
+                grpc,
+                http,
+                false,
+                socket,
+                Optional.empty(),
+                Optional.empty(),
+                allowShutdown,
+                ldlm,
+                maxConnections,
+                eventLoops,
+                security);
+    }
+
     /** Returns a builder with all defaults. */
     public static Builder builder() {
         return new Builder();
@@ -147,8 +179,8 @@ public record ServerConfig(
         }
 
         /**
-         * Sets whether the server accepts clients of the native protocol, on the port of the text protocol and on the
-         * socket.
+         * Sets whether the text port and the gRPC port accept clients of the native protocol. The socket always accepts
+         * them.
          */
         public Builder nativeProtocol(boolean serve) {
             this.nativeProtocol = serve;
