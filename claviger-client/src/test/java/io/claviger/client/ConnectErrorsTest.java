@@ -193,9 +193,12 @@ class ConnectErrorsTest {
     }
 
     @Test
-    void thePortOfLdlmsClients() throws Exception {
-        try (ClavigerServer server = ClavigerServer.start(
-                ServerConfig.builder().textPort(ServerConfig.OFF).grpcPort(0).build())) {
+    void aPortOnlyForLdlmsClients() throws Exception {
+        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
+                .textPort(ServerConfig.OFF)
+                .grpcPort(0)
+                .nativeProtocol(false)
+                .build())) {
             int port = server.fronts().get(0).address().getPort();
             assertThat(trouble(RemoteConfig.builder(), port))
                     .isInstanceOf(RejectedException.class)

@@ -135,14 +135,17 @@ final class Fronts implements Service {
     }
 
     private void openText() throws ServerStartException {
-        TextFront front = new TextFront(
-                config, guard, sequencer, sessions, shutdown, config.nativeProtocol() ? natives : null, machine);
+        TextFront front = new TextFront(config, guard, sequencer, sessions, shutdown, nativesOnPorts(), machine);
         open(front, config.text(), address -> front.open(Transport.bootstrap(loops), address));
     }
 
     private void openGrpc() throws ServerStartException {
-        GrpcFront front = new GrpcFront(config, guard, machine, ldlm);
+        GrpcFront front = new GrpcFront(config, guard, machine, ldlm, nativesOnPorts());
         open(front, config.grpc(), address -> front.open(Transport.grpc(loops, address, front.gate())));
+    }
+
+    private @Nullable NativeSessions nativesOnPorts() {
+        return config.nativeProtocol() ? natives : null;
     }
 
     /** Binds a front to an address. */

@@ -4,6 +4,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -22,6 +23,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import jdk.net.ExtendedSocketOptions;
 
 /** Creates sockets and event loops: with epoll if the system has it, otherwise with the JDK's selector. */
@@ -90,7 +92,14 @@ public final class Transport {
                 .childOption(ChannelOption.SO_SNDBUF, SOCKET_BYTES)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, FAIR_READS)
                 .childOption(ChannelOption.TCP_NODELAY, true);
-        return Epoll.isAvailable() ? epoll(bootstrap) : nio(bootstrap);
+        keepAliveTimes().forEach(bootstrap::childOption);
+        return bootstrap.channel(Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
+    }
+
+    /** Makes the kernel end a connection soon if the client's machine dies. */
+    public static void keepAlive(Channel channel) {
+        channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+        keepAliveTimes().forEach(channel.config()::setOption);
     }
 
     /**
@@ -119,19 +128,15 @@ public final class Transport {
         return builder;
     }
 
-    private static ServerBootstrap epoll(ServerBootstrap bootstrap) {
-        return bootstrap
-                .channel(EpollServerSocketChannel.class)
-                .childOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_IDLE_SECONDS)
-                .childOption(EpollChannelOption.TCP_KEEPINTVL, KEEP_INTERVAL_SECONDS)
-                .childOption(EpollChannelOption.TCP_KEEPCNT, KEEP_PROBES);
-    }
-
-    private static ServerBootstrap nio(ServerBootstrap bootstrap) {
-        return bootstrap
-                .channel(NioServerSocketChannel.class)
-                .childOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), KEEP_IDLE_SECONDS)
-                .childOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), KEEP_INTERVAL_SECONDS)
-                .childOption(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), KEEP_PROBES);
+    private static Map<ChannelOption<Integer>, Integer> keepAliveTimes() {
+        return Epoll.isAvailable()
+                ? Map.of(
+                        EpollChannelOption.TCP_KEEPIDLE, KEEP_IDLE_SECONDS,
+                        EpollChannelOption.TCP_KEEPINTVL, KEEP_INTERVAL_SECONDS,
+                        EpollChannelOption.TCP_KEEPCNT, KEEP_PROBES)
+                : Map.of(
+                        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), KEEP_IDLE_SECONDS,
+                        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), KEEP_INTERVAL_SECONDS,
+                        NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), KEEP_PROBES);
     }
 }

@@ -97,6 +97,8 @@ public final class LdlmServer {
         InetSocketAddress grpc = address("--listen_address", options.listenAddress);
         ServerConfig.Builder config = ServerConfig.builder()
                 .textPort(ServerConfig.OFF)
+                // Native clients can list and revoke all locks. LDLM allows that only over its socket.
+                .nativeProtocol(false)
                 .console(false)
                 .grpcHost(grpc.getHostString())
                 .grpcPort(grpc.getPort())

@@ -52,7 +52,7 @@ final class ServeOptions {
                 label = "3144",
                 defaultValue = "3144",
                 converter = Port.class,
-                description = "the port of LDLM's clients")
+                description = "the port of LDLM's clients; also accepts Claviger's")
         int grpc;
 
         @Option(

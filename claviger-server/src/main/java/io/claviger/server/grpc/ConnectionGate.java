@@ -1,11 +1,19 @@
 package io.claviger.server.grpc;
 
+import io.claviger.server.MachineLoop;
+import io.claviger.server.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.wire.NativeConnection;
+import io.claviger.server.wire.NativeSessions;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
@@ -14,17 +22,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Accepts or refuses new connections. Gives each accepted connection a place in the connection limit, TLS, and limits
- * for its frames. Installed in the pipeline of the listener. Thread-safe.
+ * for its frames. Passes clients of the native protocol on to that protocol. Installed in the pipeline of the listener.
+ * Thread-safe.
  */
 @Sharable
 final class ConnectionGate extends ChannelInboundHandlerAdapter {
     private final Guard guard;
+    private final MachineLoop machine;
+    private final @Nullable NativeSessions natives;
     private final Map<SocketAddress, Connection> open = new ConcurrentHashMap<>();
 
-    private record Connection(Channel channel, Place place) {}
+    /** The connections that gRPC does not close: native ones, and those that have not sent a byte yet. */
+    private final ChannelGroup outsideGrpc = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
 
-    ConnectionGate(Guard guard) {
+    private record Connection(Channel channel, Place place, Optional<ProtocolChoice> choice) {}
+
+    ConnectionGate(Guard guard, MachineLoop machine, @Nullable NativeSessions natives) {
         this.guard = guard;
+        this.machine = machine;
+        this.natives = natives;
     }
 
     int connections() {
@@ -46,6 +62,19 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Records that a client has begun HTTP/2. Called on the event loop of its connection. */
+    void ready(SocketAddress client) {
+        Connection connection = open.get(client);
+        if (connection != null) {
+            connection.choice().ifPresent(ProtocolChoice::endHandshake);
+        }
+    }
+
+    /** Closes the connections that gRPC does not have, including later ones. <b>Blocks</b> at most for the given time. */
+    void closeOutsideGrpc(long millis) {
+        outsideGrpc.close().awaitUninterruptibly(millis);
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
         Channel channel = (Channel) accepted;
@@ -57,14 +86,28 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
             channel.unsafe().closeForcibly();
             return;
         }
-        Connection connection = new Connection(channel, place.get());
+        Connection connection = new Connection(channel, place.get(), choice(place.get()));
         open.put(client, connection);
         channel.closeFuture().addListener(closed -> {
             open.remove(client, connection);
             connection.place().leave();
         });
         channel.pipeline().addFirst(new FrameLimits(guard.backlog()));
+        connection.choice().ifPresent(choice -> channel.pipeline().addFirst(choice));
         guard.encryptGrpc(channel);
         context.fireChannelRead(channel);
+    }
+
+    private Optional<ProtocolChoice> choice(Place place) {
+        return Optional.ofNullable(natives)
+                .map(sessions -> new ProtocolChoice(outsideGrpc, channel -> serveNative(sessions, channel, place)));
+    }
+
+    private void serveNative(NativeSessions sessions, Channel channel, Place place) {
+        Transport.keepAlive(channel);
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        channel.pipeline()
+                .addLast(new NativeConnection(
+                        sessions, machine, guard.password(), false, channel, place, guard.backlog()));
     }
 }

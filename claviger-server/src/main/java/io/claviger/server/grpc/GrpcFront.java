@@ -7,6 +7,7 @@ import io.claviger.server.MachineLoop;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Guard;
+import io.claviger.server.wire.NativeSessions;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves LDLM's gRPC API, with health checks and reflection. It runs on the event loops of the server. A call on the
- * engine's event loop does not change threads. Thread-safe.
+ * engine's event loop does not change threads. The native protocol uses the same port. Thread-safe.
  */
 public final class GrpcFront implements Front {
     private static final Logger log = LoggerFactory.getLogger(GrpcFront.class);
@@ -60,11 +61,13 @@ public final class GrpcFront implements Front {
      * @param guard protects the connections
      * @param loop the engine's thread
      * @param ldlm the sessions of LDLM; each connection becomes a session
+     * @param natives the sessions of the native protocol; null = the native protocol is disabled
      */
-    public GrpcFront(ServerConfig config, Guard guard, MachineLoop loop, LdlmSessions ldlm) {
+    public GrpcFront(
+            ServerConfig config, Guard guard, MachineLoop loop, LdlmSessions ldlm, @Nullable NativeSessions natives) {
         this.guard = guard;
         this.loop = loop;
-        this.gate = new ConnectionGate(guard);
+        this.gate = new ConnectionGate(guard, loop, natives);
         this.connections = new LdlmConnections(loop, ldlm, gate);
         this.ldlmService = new LdlmService(loop);
         this.times = config.ldlm();
@@ -144,6 +147,7 @@ public final class GrpcFront implements Front {
         }
         health.close();
         open.shutdown();
+        gate.closeOutsideGrpc(stepMillis);
         try {
             if (!open.awaitTermination(Math.min(stepMillis, FAREWELL_MILLIS), TimeUnit.MILLISECONDS)) {
                 open.shutdownNow().awaitTermination(stepMillis, TimeUnit.MILLISECONDS);

@@ -41,6 +41,7 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
     @Override
     public Attributes transportReady(Attributes connection) {
         SocketAddress remote = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        gate.ready(remote);
         LdlmSession session = sessions.newSession(label(remote), Network.of(remote), () -> gate.disconnect(remote));
         return connection.toBuilder().set(OF_CONNECTION, session).build();
     }
