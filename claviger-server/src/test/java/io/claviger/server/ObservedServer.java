@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** A server with a gRPC front on a free port, whose locks a test can list and revoke. */
 public final class ObservedServer implements AutoCloseable {
@@ -20,6 +21,11 @@ public final class ObservedServer implements AutoCloseable {
     private final ClavigerServer server;
 
     public ObservedServer(Security security) {
+        this(security, System::nanoTime);
+    }
+
+    /** Starts a server whose engine reads the given monotonic time, in nanoseconds. */
+    public ObservedServer(Security security, LongSupplier monotonic) {
         ServerConfig config = ServerConfig.builder()
                 .textPort(ServerConfig.OFF)
                 .grpcPort(0)
@@ -27,7 +33,7 @@ public final class ObservedServer implements AutoCloseable {
                 .build();
         try {
             server = ClavigerServer.start(config, executor -> {
-                Sequencer made = new VolatileSequencer(executor);
+                Sequencer made = new VolatileSequencer(executor, monotonic);
                 sequencer.complete(made);
                 return made;
             });

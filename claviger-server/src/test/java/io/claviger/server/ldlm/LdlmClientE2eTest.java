@@ -14,7 +14,6 @@ import io.claviger.ldlm.LdlmOptions;
 import io.claviger.ldlm.LdlmRefusedException;
 import io.claviger.ldlm.LdlmTls;
 import io.claviger.ldlm.LockDoesNotExistException;
-import io.claviger.ldlm.LockDoesNotExistOrInvalidKeyException;
 import io.claviger.ldlm.LockSizeMismatchException;
 import io.claviger.server.ObservedServer;
 import io.claviger.server.security.Security;
@@ -32,14 +31,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the client of LDLM with the server's gRPC front, over sockets. */
+/** Tests the client of LDLM with the server's gRPC front, over sockets. {@code LockTimeoutsTest} has the tests of lock timeouts. */
 @Timeout(60)
 class LdlmClientE2eTest {
     private static final long PATIENCE_SECONDS = 20;
     private static final int THREADS = 8;
     private static final int CYCLES = 50;
     private static final int CROSSINGS = 300;
-    private static final LdlmOptions ONE_SECOND = LdlmOptions.DEFAULT.withLockTimeout(Duration.ofSeconds(1));
+    private static final LdlmOptions ONE_MINUTE = LdlmOptions.DEFAULT.withLockTimeout(Duration.ofMinutes(1));
     private static final LdlmOptions WAIT_A_SECOND = LdlmOptions.DEFAULT.withWaitTimeout(Duration.ofSeconds(1));
 
     @TempDir
@@ -100,70 +99,6 @@ class LdlmClientE2eTest {
                 .isExactlyInstanceOf(LdlmException.class)
                 .hasMessage("lock name cannot be empty");
         held.unlock();
-    }
-
-    @Test
-    void aLockWithATimeoutIsRenewed() throws Exception {
-        LdlmClient own = builder(server).lockTimeout(Duration.ofSeconds(1)).connect();
-        LdlmLock lock = own.lock("x");
-        LdlmLock slot = own.lock("y", ONE_SECOND.withSize(2));
-        LdlmLock other = own.lock("y", ONE_SECOND.withSize(2));
-        slot.unlock();
-        Thread.sleep(3_000);
-        assertThat(b.tryLock("x").isLocked()).isFalse();
-        assertThat(lock.isLocked()).isTrue();
-        assertThat(other.isLocked()).isTrue();
-        other.unlock();
-        own.close();
-        assertThat(b.lock("x").isLocked()).isTrue();
-    }
-
-    @Test
-    void aLockThatIsNotRenewedEnds_andItsHolderIsToldBefore() throws Exception {
-        CompletableFuture<LossReason> told = new CompletableFuture<>();
-        LdlmClient own = builder(server).autoRenewLocks(false).connect();
-        LdlmLock lock = own.lock("x", ONE_SECOND);
-        lock.onLost(told::complete);
-        LdlmLock next = b.lock("x");
-        assertThat(next.isLocked()).isTrue();
-        assertThat(lock.isLocked()).isFalse();
-        assertThat(told.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo(LossReason.EXPIRED);
-        assertThatThrownBy(() -> own.renew("x", lock.key(), Duration.ofSeconds(5)))
-                .isInstanceOf(LockDoesNotExistOrInvalidKeyException.class);
-        own.close();
-    }
-
-    @Test
-    void renewalsByHand() throws Exception {
-        LdlmClient own = builder(server).autoRenewLocks(false).connect();
-        LdlmLock lock = own.lock("x", ONE_SECOND);
-        b.refreshLock("x", lock.key(), Duration.ofSeconds(30));
-        lock.renew(Duration.ofSeconds(30));
-        Thread.sleep(1_500);
-        assertThat(lock.isLocked()).isTrue();
-        lock.unlock();
-        own.close();
-    }
-
-    @Test
-    void aLockThatWasWaitedForIsKnownToBeHeld() throws Exception {
-        LdlmLock held = a.lock("x");
-        CompletableFuture<LdlmLock> waiting = b.lockAsync("x", ONE_SECOND);
-        Thread.sleep(1_500);
-        held.unlock();
-        LdlmLock lock = waiting.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-        assertThat(lock.validity()).isPositive();
-        lock.unlock();
-    }
-
-    @Test
-    void anAdministratorTakesALockBack() throws Exception {
-        CompletableFuture<LossReason> told = new CompletableFuture<>();
-        LdlmLock lock = a.lock("x", ONE_SECOND);
-        lock.onLost(told::complete);
-        server.revoke("x");
-        assertThat(told.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isNotNull();
-        assertThat(lock.isLocked()).isFalse();
     }
 
     @Test
@@ -246,7 +181,7 @@ class LdlmClientE2eTest {
     /** Adds fencing tokens to a list that is not thread-safe. Only the lock protects the list. */
     private static void cycle(LdlmClient client, List<Long> tokens) {
         for (int i = 0; i < CYCLES; i++) {
-            try (LdlmLockContext lock = client.lockContext("x", ONE_SECOND)) {
+            try (LdlmLockContext lock = client.lockContext("x", ONE_MINUTE)) {
                 tokens.add(lock.fencingToken().orElseThrow());
             } catch (InterruptedException interrupted) {
                 throw new IllegalStateException(interrupted);
