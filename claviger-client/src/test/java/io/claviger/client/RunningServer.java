@@ -11,14 +11,14 @@ import io.claviger.server.LateAnswers;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** A real server on a free port, with methods for administrators. */
 final class RunningServer implements AutoCloseable {
-    private static final long PATIENCE_SECONDS = 20;
+    static final Duration PATIENCE = Duration.ofSeconds(40);
 
     private final ClavigerServer server;
     private final RemoteConfig administrator;
@@ -40,7 +40,10 @@ final class RunningServer implements AutoCloseable {
                 .grpcPort(ServerConfig.OFF)
                 .security(security)
                 .build());
-        this.administrator = administrator.servers(List.of(address(socket()))).build();
+        this.administrator = administrator
+                .servers(List.of(address(socket())))
+                .connectTimeout(PATIENCE)
+                .build();
     }
 
     InetSocketAddress socket() {
@@ -69,7 +72,7 @@ final class RunningServer implements AutoCloseable {
     }
 
     private void awaitLocks(String prefix, Predicate<List<? extends Lock>> expected, String description) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
         List<Lock> locks = new ArrayList<>();
         try (RemoteAdmin admin = administrator.connectAdmin()) {
             do {

@@ -41,8 +41,8 @@ final class TcpSpace implements ContractBackend {
 
     @Override
     public LockClient open() {
-        RemoteBackend client =
-                RemoteBackend.connect(config.get().executor(executor).build());
+        RemoteBackend client = RemoteBackend.connect(
+                config.get().connectTimeout(patience()).executor(executor).build());
         clients.add(client);
         return LockClient.over(client);
     }
@@ -50,6 +50,18 @@ final class TcpSpace implements ContractBackend {
     @Override
     public Set<Capability> capabilities() {
         return EnumSet.allOf(Capability.class);
+    }
+
+    /** Returns a long lease, since no test here waits for its end, and a pause of the machine must not end it. */
+    @Override
+    public Duration lease() {
+        return Duration.ofMinutes(1);
+    }
+
+    /** Returns more than a session's time to live. If a pause interrupts {@code close}, the session must expire. */
+    @Override
+    public Duration patience() {
+        return RunningServer.PATIENCE;
     }
 
     @Override

@@ -54,7 +54,7 @@ final class EmulatedSpace implements ContractBackend {
     public LockClient open() {
         boolean dynalock = layout instanceof DynalockLayout;
         Keys keys = dynalock ? Keys.locks(PARTITION) : Keys.whole();
-        SdkTable inner = new SdkTable(emulator.client(), table, keys, () -> {});
+        SdkTable inner = new SdkTable(PatientClient.of(emulator.client(), PATIENCE), table, keys, () -> {});
         CountingTable counting = new CountingTable(inner);
         Optional<RecordTable> records =
                 dynalock ? Optional.of(new SdkRecords(inner, table, PARTITION)) : Optional.empty();

@@ -81,6 +81,11 @@ abstract class ContractFixture {
         }
     }
 
+    /** Skips a test if the backend cannot let time pass, before the test leaves a lock that stays taken. */
+    final void needTime() {
+        pass(0);
+    }
+
     /** Returns options for a lease that is not renewed automatically. */
     final LockOptions manual() {
         return LockOptions.manualLease(backend.lease());

@@ -186,8 +186,11 @@ abstract class ElectionContract extends DeadlockContract {
                 LeaderElection.of(a, name("other"), "A").campaignAsync();
         assertWaiting(standByToo);
         first.resign();
-        await(again).resign();
-        await(standBy).resign();
+        // Without a queue, either candidate may be next.
+        await(CompletableFuture.anyOf(again, standBy));
+        boolean inOrder = again.isDone() || backend.capabilities().contains(Capability.FIFO_QUEUE);
+        await(inOrder ? again : standBy).resign();
+        await(inOrder ? standBy : again).resign();
         other.resign();
         await(standByToo).resign();
     }

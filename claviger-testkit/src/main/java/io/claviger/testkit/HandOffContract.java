@@ -107,6 +107,7 @@ abstract class HandOffContract extends MultiLockContract {
     @Test
     final void L3_leaseThatNobodyAdoptsExpires() {
         need(Capability.HAND_OFF);
+        needTime();
         String text = take(a.lock(name())).handOff(lease());
         CompletableFuture<Lease> waiting = queue(c.lock(name()));
         pass(80);

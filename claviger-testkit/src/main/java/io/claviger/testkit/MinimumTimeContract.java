@@ -23,11 +23,6 @@ abstract class MinimumTimeContract extends GuardedWriteContract {
         return LockOptions.atLeast(lease());
     }
 
-    /** Skips a test if the backend cannot let time pass, before the test leaves a lock that stays taken. */
-    private void needTime() {
-        pass(0);
-    }
-
     /** Checks a lock whose minimum time starts now. */
     private void assertFreeWhenItsTimeHasPassed() {
         pass(90);

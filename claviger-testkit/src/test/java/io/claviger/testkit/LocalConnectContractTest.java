@@ -5,6 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalSpace;
 import io.claviger.local.SystemTime;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -29,6 +30,12 @@ class LocalConnectContractTest extends LockClientContract {
             @Override
             public Set<Capability> capabilities() {
                 return EnumSet.allOf(Capability.class);
+            }
+
+            /** Returns a long lease, since no test here waits for its end, and a pause of the machine must not end it. */
+            @Override
+            public Duration lease() {
+                return Duration.ofMinutes(1);
             }
 
             @Override

@@ -1,0 +1,41 @@
+package io.claviger.dynamodb;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbRequest;
+
+/**
+ * Replaces the time limits of the requests of an SDK client. The backend allows a call only a few seconds of real time,
+ * which a pause of the machine would use up.
+ */
+record PatientClient(DynamoDbAsyncClient client, Duration limit) implements InvocationHandler {
+    static DynamoDbAsyncClient of(DynamoDbAsyncClient client, Duration limit) {
+        return (DynamoDbAsyncClient) Proxy.newProxyInstance(
+                PatientClient.class.getClassLoader(),
+                new Class<?>[] {DynamoDbAsyncClient.class},
+                new PatientClient(client, limit));
+    }
+
+    @Override
+    public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
+        Object first = arguments == null ? null : arguments[0];
+        if (first instanceof Consumer) {
+            // The method builds the request, and passes it to the proxy.
+            return InvocationHandler.invokeDefault(proxy, method, arguments);
+        }
+        if (first instanceof DynamoDbRequest request) {
+            return method.invoke(
+                    client,
+                    request.toBuilder()
+                            .overrideConfiguration(
+                                    limits -> limits.apiCallTimeout(limit).apiCallAttemptTimeout(limit))
+                            .build());
+        }
+        return method.invoke(client, arguments);
+    }
+}
