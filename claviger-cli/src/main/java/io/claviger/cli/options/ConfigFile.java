@@ -2,11 +2,14 @@ package io.claviger.cli.options;
 
 import io.claviger.cli.options.OptionSources.Value;
 import io.claviger.cli.output.TerminalText;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -19,6 +22,12 @@ public final class ConfigFile {
 
     /** The value of an option that stands for no port or no file. */
     public static final String OFF = "off";
+
+    /** The server creates this directory if it is missing, and must find the same one from any working directory. */
+    private static final String DATA_DIRECTORY = "data-dir";
+
+    /** The server creates this file, so only its directory must exist. */
+    private static final String SOCKET = "ipc-socket";
 
     private ConfigFile() {}
 
@@ -48,15 +57,46 @@ public final class ConfigFile {
 
     /** Reads a file with these options. A relative file name starts from the folder of the configuration file. */
     static Map<String, Value> readOptions(String file, List<OptionSpec> options) {
+        return readOptions(file, options, (option, text) -> false);
+    }
+
+    /**
+     * Reads the file of {@code --config}. A relative file name starts from the working directory if it is found only
+     * there, and otherwise from the folder of the configuration file.
+     */
+    static Map<String, Value> readServerOptions(String file, List<OptionSpec> options) {
+        return readOptions(file, options, (option, text) -> isOnlyInWorkingDirectory(option, text, folderOf(file)));
+    }
+
+    private static Map<String, Value> readOptions(
+            String file, List<OptionSpec> options, BiPredicate<OptionSpec, String> inWorkingDirectory) {
         Map<String, Value> values =
                 read(file, options.stream().map(OptionSources::key).toList());
-        Path folder = Path.of(file).toAbsolutePath().resolveSibling("");
         for (OptionSpec option : options) {
-            values.computeIfPresent(
-                    OptionSources.key(option),
-                    (key, value) -> new Value(absolute(option, value.text(), folder), value.source()));
+            values.computeIfPresent(OptionSources.key(option), (key, value) -> {
+                Path start = inWorkingDirectory.test(option, value.text()) ? Path.of("") : folderOf(file);
+                return new Value(absolute(option, value.text(), start), value.source());
+            });
         }
         return values;
+    }
+
+    private static Path folderOf(String file) {
+        return Path.of(file).toAbsolutePath().resolveSibling("");
+    }
+
+    private static boolean isOnlyInWorkingDirectory(OptionSpec option, String text, Path folder) {
+        String key = OptionSources.key(option);
+        if (key.equals(DATA_DIRECTORY)) {
+            return false;
+        }
+        try {
+            Path needed = key.equals(SOCKET) ? Path.of(text).resolveSibling("") : Path.of(text);
+            return Files.notExists(folder.resolve(needed), LinkOption.NOFOLLOW_LINKS) && Files.exists(needed);
+        } catch (InvalidPathException wrong) {
+            // The option refuses it.
+            return false;
+        }
     }
 
     /** Returns the line of a configuration file that gives an option this text, wherever the file is. */

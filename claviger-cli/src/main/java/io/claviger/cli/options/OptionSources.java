@@ -60,6 +60,7 @@ public final class OptionSources implements IDefaultValueProvider {
                 || option.usageHelp()
                 || option.versionHelp()
                 || option.command().commandLine().isUsageHelpRequested()
+                || option.command().commandLine().isVersionHelpRequested()
                 || isCommandLineOnly(option)) {
             return null;
         }
@@ -89,7 +90,8 @@ public final class OptionSources implements IDefaultValueProvider {
     /** Returns the options that a configuration file may have, in the order of their declaration. */
     public static List<OptionSpec> inFile(CommandSpec command) {
         return command.options().stream()
-                .filter(option -> !option.usageHelp() && !NOT_IN_FILE.contains(option.longestName()))
+                .filter(option ->
+                        !option.usageHelp() && !option.versionHelp() && !NOT_IN_FILE.contains(option.longestName()))
                 .toList();
     }
 
@@ -117,7 +119,7 @@ public final class OptionSources implements IDefaultValueProvider {
                 // ConfigFile loads the YAML library, so it is used only if there is a file.
                 : given(config)
                         .map(name -> files.computeIfAbsent(
-                                name, file -> ConfigFile.readOptions(file, inFile(option.command()))))
+                                name, file -> ConfigFile.readServerOptions(file, inFile(option.command()))))
                         .map(file -> file.get(key(option)))
                         .orElse(null);
     }
