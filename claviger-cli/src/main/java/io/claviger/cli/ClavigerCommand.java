@@ -60,8 +60,6 @@ import picocli.CommandLine.RunLast;
         },
         usage = "claviger COMMAND")
 final class ClavigerCommand extends GroupCommand {
-    private static final String VERSION = "--version";
-
     /** The sub-commands, in the order of the help. */
     private static final List<Map.Entry<String, Class<?>>> COMMANDS = List.of(
             Map.entry("run", RunCommand.class),
@@ -107,7 +105,7 @@ final class ClavigerCommand extends GroupCommand {
                 return List.of(command);
             }
         }
-        return args.equals(List.of(VERSION)) ? List.of() : COMMANDS;
+        return args.size() == 1 && ArgumentRules.isVersion(name) ? List.of() : COMMANDS;
     }
 
     static CommandLine commandLine(CliContext context) {
@@ -116,9 +114,7 @@ final class ClavigerCommand extends GroupCommand {
 
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {
         Function<Class<?>, Object> factory = type -> create(type, context);
-        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory)
-                .versionProvider(() -> new String[] {"claviger " + Version.current()})
-                .addOption(OptionSpec.builder(VERSION).versionHelp(true).build());
+        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory);
         CommandLine claviger = new CommandLine(root);
         for (Map.Entry<String, Class<?>> command : commands) {
             Class<?> type = command.getValue();
@@ -168,6 +164,10 @@ final class ClavigerCommand extends GroupCommand {
                     .description("print this help")
                     .build());
         }
+        command.versionProvider(() -> new String[] {"claviger " + Version.current()})
+                .addOption(OptionSpec.builder(ArgumentRules.VERSION)
+                        .versionHelp(true)
+                        .build());
         command.subcommands().values().forEach(sub -> complete(sub.getCommandSpec(), rules));
     }
 

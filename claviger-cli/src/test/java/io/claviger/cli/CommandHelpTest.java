@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.output.Version;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -58,6 +60,38 @@ class CommandHelpTest {
         assertThat(help.lines().count()).isLessThanOrEqualTo(43);
     }
 
+    @ParameterizedTest
+    @MethodSource("commands")
+    void everyCommandPrintsTheVersion(String command) throws Exception {
+        String line = "claviger " + Version.current() + "\n";
+        assertThat(help(command, "--version")).isEqualTo(line);
+        assertThat(help(command, "-V")).isEqualTo(line);
+    }
+
+    @Test
+    void theVersionIsPrintedDespiteAWrongVariable() throws Exception {
+        InJvm run = InJvm.start(connection -> LockClient.connect("local:"), CONTEXT.environment(), "run", "x", "-V");
+        assertThat(run.status()).as(run.err()).isZero();
+        assertThat(run.out()).startsWith("claviger " + Version.current());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-V", "-Vx"})
+    void aValueOrAnArgumentOfTheLockedCommandIsNoRequestForTheVersion(String word) throws Exception {
+        InJvm run = InJvm.start(
+                connection -> LockClient.connect("local:"),
+                "run",
+                "--label",
+                word,
+                "x",
+                "--",
+                "sh",
+                "-c",
+                "test $0 = " + word + " && exit 7",
+                word);
+        assertThat(run.status()).as(run.err()).isEqualTo(7);
+    }
+
     @Test
     void allOptionsOfACommandAreOnItsLongPage() throws Exception {
         CommandSpec run = Objects.requireNonNull(
@@ -65,7 +99,7 @@ class CommandHelpTest {
                 .getCommandSpec();
         assertThat(help("claviger run", "--help-all"))
                 .contains(run.options().stream()
-                        .filter(option -> !option.usageHelp())
+                        .filter(option -> !option.usageHelp() && !option.versionHelp())
                         .map(OptionSpec::longestName)
                         .toList())
                 .contains("CLAVIGER_TOKEN", "122", "127");

@@ -11,17 +11,24 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Two rules for arguments that picocli does not have:
+ * Rules for arguments that picocli does not have:
  *
  * <ul>
  *   <li>Options may stand before the name of their command: {@code claviger --url lock1 ls}.
  *   <li>A flag has a value only after an equals sign. In {@code --no-wait=false} the flag has a value. In
  *       {@code --no-wait nightly} the second word is the name of a lock.
+ *   <li>{@code -V} means {@code --version}. It is not declared as a short option, because picocli would then refuse
+ *       every value that begins with {@code -V}, such as a password.
  * </ul>
  *
  * <p>The rules change the arguments of a command before picocli reads them.
  */
 public final class ArgumentRules implements IParameterPreprocessor {
+    /** The option of every command that prints the version. */
+    public static final String VERSION = "--version";
+
+    private static final String SHORT_VERSION = "-V";
+
     /** The only flag that is useful before the name of a command. */
     private static final String FLAG_BEFORE_COMMAND = "--tls";
 
@@ -44,7 +51,25 @@ public final class ArgumentRules implements IParameterPreprocessor {
                 stack.set(i, stack.get(i) + "=true");
             }
         }
+        expandVersion(stack, command);
         return false;
+    }
+
+    /** Replaces {@code -V} among the options of a command. The words after a sub-command's name belong to it. */
+    private static void expandVersion(List<String> stack, CommandSpec command) {
+        int at = stack.size() - 1;
+        while (at >= 0 && !stack.get(at).equals("--") && !command.subcommands().containsKey(stack.get(at))) {
+            if (stack.get(at).equals(SHORT_VERSION)) {
+                stack.set(at, VERSION);
+            }
+            OptionSpec option = command.optionsMap().get(stack.get(at));
+            at -= 1 + (option == null ? 0 : option.arity().min());
+        }
+    }
+
+    /** Returns whether a word asks for the version. */
+    public static boolean isVersion(String word) {
+        return word.equals(VERSION) || word.equals(SHORT_VERSION);
     }
 
     /** Moves the options at the beginning behind the name of the command that follows them. */
@@ -63,6 +88,6 @@ public final class ArgumentRules implements IParameterPreprocessor {
     }
 
     private static boolean isOfEveryCommand(String word) {
-        return word.startsWith("--help") || word.equals("--version");
+        return word.startsWith("--help") || word.equals(VERSION);
     }
 }
