@@ -3,7 +3,9 @@ package io.claviger.browser;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
 import com.microsoft.playwright.options.AriaRole;
+import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import java.util.ArrayList;
@@ -12,27 +14,53 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Looks at a busy server. The limits are wide, because the machine has other work. */
 class ConsoleLoadE2eTest extends BrowserTest {
     private static final int LOCKS = 100_000;
     private static final int CHANGES_PER_SECOND = 1_000;
+    private static final int WATCHED_SECONDS = 3;
 
-    /** Returns the longest time between two frames within 3 s, in milliseconds. */
-    private double longestFrame() {
-        Object longest = page.evaluate("""
-                async () => {
-                    let longest = 0, last = performance.now();
-                    const end = last + 3000;
-                    while (last < end) {
-                        const now = await new Promise(requestAnimationFrame);
-                        longest = Math.max(longest, now - last);
-                        last = now;
-                    }
-                    return longest;
+    private final AtomicLong changes = new AtomicLong();
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+
+    /**
+     * Returns the longest time between two frames, in milliseconds. Watches for 3 s, and until the server has confirmed
+     * the changes of 3 s.
+     */
+    private double longestFrameUnderLoad() {
+        page.evaluate("""
+                () => {
+                    const watch = window.watch = {longest: 0, last: performance.now()};
+                    const frame = now => {
+                        watch.longest = Math.max(watch.longest, now - watch.last);
+                        watch.last = now;
+                        if (window.watch === watch) requestAnimationFrame(frame);
+                    };
+                    requestAnimationFrame(frame);
                 }""");
+        long wanted = changes.get() + (long) WATCHED_SECONDS * CHANGES_PER_SECOND;
+        page.waitForTimeout(WATCHED_SECONDS * 1_000);
+        page.waitForCondition(() -> changes.get() >= wanted || failure.get() != null);
+        assertThat(failure.get()).as("a failure of the load").isNull();
+        Object longest =
+                page.evaluate("async () => { await new Promise(requestAnimationFrame); return watch.longest; }");
         return ((Number) longest).doubleValue();
+    }
+
+    private void change(DistributedLock lock) {
+        var unused = lock.acquireAsync().thenCompose(Lease::releaseAsync).whenComplete((released, failed) -> {
+            if (failed == null) {
+                changes.incrementAndGet();
+            } else {
+                failure.compareAndSet(null, failed);
+            }
+        });
     }
 
     @Test
@@ -46,23 +74,27 @@ class ConsoleLoadE2eTest extends BrowserTest {
         LockClient busy = client("checkout", "shop");
         ScheduledExecutorService load = Executors.newSingleThreadScheduledExecutor();
         open.add(load::shutdownNow);
-        load.scheduleAtFixedRate(
+        var unused = load.scheduleAtFixedRate(
                 () -> {
                     for (int i = 0; i < CHANGES_PER_SECOND / 100; i++) {
-                        var unused = busy.lock("hot/" + i).acquireAsync().thenAccept(Lease::close);
+                        change(busy.lock("hot/" + i));
                     }
                 },
                 0,
                 10,
                 TimeUnit.MILLISECONDS);
         visit("");
-        assertShows(main(), "locks are held in 2 sessions");
-        assertThat(longestFrame()).as("the overview's longest frame").isLessThan(500);
+        // The load holds up to ten locks more.
+        assertThat(main())
+                .containsText(
+                        Pattern.compile("100,0(0\\d|10) locks are held in 2 sessions"),
+                        new ContainsTextOptions().setTimeout(PATIENCE_MILLIS));
+        assertThat(longestFrameUnderLoad()).as("the overview's longest frame").isLessThan(500);
         visit("locks");
         page.getByRole(AriaRole.SEARCHBOX).fill("orders/4711");
         assertShows(main(), "1–11 of 11");
         assertThat(page.url()).contains("q=orders%2F4711");
-        assertThat(longestFrame()).as("the longest frame of the locks").isLessThan(500);
+        assertThat(longestFrameUnderLoad()).as("the longest frame of the locks").isLessThan(500);
         shoot("many");
     }
 
