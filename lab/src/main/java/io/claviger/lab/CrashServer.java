@@ -118,6 +118,10 @@ final class CrashServer implements AutoCloseable {
         return nodes.get(victim).grpcPort;
     }
 
+    int size() {
+        return nodes.size();
+    }
+
     boolean isCluster() {
         return nodes.size() > 1;
     }
@@ -134,6 +138,11 @@ final class CrashServer implements AutoCloseable {
     String chooseVictim(Random random) {
         victim = random.nextInt(nodes.size());
         return isCluster() ? "node " + nodes.get(victim).name + ": " : "";
+    }
+
+    /** Chooses a node by its name. */
+    void chooseVictim(String name) {
+        victim = nodes.stream().map(node -> node.name).toList().indexOf(name);
     }
 
     /** Starts the processes that do not run, and returns at once. */

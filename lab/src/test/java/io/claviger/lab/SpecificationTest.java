@@ -52,12 +52,17 @@ class SpecificationTest {
         return numbers;
     }
 
-    /** Returns the test sources of all modules, and the contract suite, which is published as main code. */
+    /**
+     * Returns the test sources of all modules, the contract suite, which is published as main code, and the programs of
+     * the lab, which test the rules that need a quiet machine.
+     */
     private static List<Path> testSources() throws IOException {
         return JavaSources.below(ROOT).stream()
                 .filter(file -> {
                     String path = ROOT.relativize(file).toString();
-                    return path.contains("src/test/") || path.startsWith("claviger-testkit/src/main/");
+                    return path.contains("src/test/")
+                            || path.startsWith("claviger-testkit/src/main/")
+                            || path.startsWith("lab/src/main/");
                 })
                 .toList();
     }
