@@ -423,7 +423,15 @@ class AdminCommandsTest {
             assertThat(result.err())
                     .isEqualTo("claviger ls: " + wrong
                             + " does not speak Claviger's protocol. Check the port; the default is 7654\n");
-            String ldlm = "127.0.0.1:" + text.fronts().get(1).address().getPort();
+            String grpc = "127.0.0.1:" + text.fronts().get(1).address().getPort();
+            assertThat(run("ls", "--url", "claviger://" + grpc).status()).isZero();
+        }
+        try (ClavigerServer onlyLdlm = ClavigerServer.start(ServerConfig.builder()
+                .textPort(ServerConfig.OFF)
+                .grpcPort(0)
+                .nativeProtocol(false)
+                .build())) {
+            String ldlm = "127.0.0.1:" + onlyLdlm.fronts().get(0).address().getPort();
             assertThat(run("ls", "--url", "claviger://" + ldlm).err())
                     .isEqualTo("claviger ls: " + ldlm + " is a port for LDLM's clients."
                             + " Claviger's own clients use another port, by default 7654\n");
