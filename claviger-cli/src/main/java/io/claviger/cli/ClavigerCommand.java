@@ -114,7 +114,10 @@ final class ClavigerCommand extends GroupCommand {
 
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {
         Function<Class<?>, Object> factory = type -> create(type, context);
-        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory);
+        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory)
+                .addOption(OptionSpec.builder(ArgumentRules.VERSION)
+                        .versionHelp(true)
+                        .build());
         CommandLine claviger = new CommandLine(root);
         for (Map.Entry<String, Class<?>> command : commands) {
             Class<?> type = command.getValue();
@@ -164,10 +167,7 @@ final class ClavigerCommand extends GroupCommand {
                     .description("print this help")
                     .build());
         }
-        command.versionProvider(() -> new String[] {"claviger " + Version.current()})
-                .addOption(OptionSpec.builder(ArgumentRules.VERSION)
-                        .versionHelp(true)
-                        .build());
+        command.versionProvider(() -> new String[] {"claviger " + Version.current()});
         command.subcommands().values().forEach(sub -> complete(sub.getCommandSpec(), rules));
     }
 

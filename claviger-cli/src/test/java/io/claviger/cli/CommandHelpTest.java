@@ -70,13 +70,20 @@ class CommandHelpTest {
 
     @Test
     void theVersionIsPrintedDespiteAWrongVariable() throws Exception {
-        InJvm run = InJvm.start(connection -> LockClient.connect("local:"), CONTEXT.environment(), "run", "x", "-V");
+        InJvm run = InJvm.start(
+                connection -> LockClient.connect("local:"),
+                CONTEXT.environment(),
+                "run",
+                "--no-wait",
+                "--label",
+                "a",
+                "-V");
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(run.out()).startsWith("claviger " + Version.current());
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"-V", "-Vx"})
+    @ValueSource(strings = {"-V", "-Vx", "--version"})
     void aValueOrAnArgumentOfTheLockedCommandIsNoRequestForTheVersion(String word) throws Exception {
         InJvm run = InJvm.start(
                 connection -> LockClient.connect("local:"),
@@ -92,6 +99,15 @@ class CommandHelpTest {
         assertThat(run.status()).as(run.err()).isEqualTo(7);
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"run nightly ./backup.sh -V /data", "run nightly python3 --version", "kv put k -V", "nope -V"})
+    void afterAnArgumentTheRequestForTheVersionIsAnError(String line) throws Exception {
+        InJvm run = InJvm.start(connection -> LockClient.connect("local:"), line.split(" ", -1));
+        assertThat(run.status()).as(run.err()).isEqualTo(2);
+        assertThat(run.out()).isEmpty();
+    }
+
     @Test
     void allOptionsOfACommandAreOnItsLongPage() throws Exception {
         CommandSpec run = Objects.requireNonNull(
@@ -99,7 +115,7 @@ class CommandHelpTest {
                 .getCommandSpec();
         assertThat(help("claviger run", "--help-all"))
                 .contains(run.options().stream()
-                        .filter(option -> !option.usageHelp() && !option.versionHelp())
+                        .filter(option -> !option.usageHelp())
                         .map(OptionSpec::longestName)
                         .toList())
                 .contains("CLAVIGER_TOKEN", "122", "127");

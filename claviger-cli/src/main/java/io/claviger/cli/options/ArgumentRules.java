@@ -17,14 +17,15 @@ import picocli.CommandLine.Model.OptionSpec;
  *   <li>Options may stand before the name of their command: {@code claviger --url lock1 ls}.
  *   <li>A flag has a value only after an equals sign. In {@code --no-wait=false} the flag has a value. In
  *       {@code --no-wait nightly} the second word is the name of a lock.
- *   <li>{@code -V} means {@code --version}. It is not declared as a short option, because picocli would then refuse
- *       every value that begins with {@code -V}, such as a password.
+ *   <li>{@code -V} and {@code --version} ask for the version, but only before the first argument. In
+ *       {@code run nightly ./backup.sh -V}, the {@code --} was forgotten, and status 0 would hide that the job has not
+ *       run. They are not declared options, because picocli would then refuse them as values, such as a password.
  * </ul>
  *
  * <p>The rules change the arguments of a command before picocli reads them.
  */
 public final class ArgumentRules implements IParameterPreprocessor {
-    /** The option of every command that prints the version. */
+    /** The long form of the request for the version. */
     public static final String VERSION = "--version";
 
     private static final String SHORT_VERSION = "-V";
@@ -51,20 +52,24 @@ public final class ArgumentRules implements IParameterPreprocessor {
                 stack.set(i, stack.get(i) + "=true");
             }
         }
-        expandVersion(stack, command);
+        if (asksForVersion(stack, command)) {
+            info.put("versionHelpRequested", true);
+            stack.clear();
+            return true;
+        }
         return false;
     }
 
-    /** Replaces {@code -V} among the options of a command. The words after a sub-command's name belong to it. */
-    private static void expandVersion(List<String> stack, CommandSpec command) {
+    private static boolean asksForVersion(List<String> stack, CommandSpec command) {
         int at = stack.size() - 1;
-        while (at >= 0 && !stack.get(at).equals("--") && !command.subcommands().containsKey(stack.get(at))) {
-            if (stack.get(at).equals(SHORT_VERSION)) {
-                stack.set(at, VERSION);
+        while (at >= 0 && stack.get(at).startsWith("-") && !stack.get(at).equals("--")) {
+            if (isVersion(stack.get(at))) {
+                return true;
             }
             OptionSpec option = command.optionsMap().get(stack.get(at));
             at -= 1 + (option == null ? 0 : option.arity().min());
         }
+        return false;
     }
 
     /** Returns whether a word asks for the version. */
