@@ -31,6 +31,7 @@ output_of() { echo "$work/step-${1//[^a-zA-Z0-9]/-}"; }
 start() { # NAME SECONDS COMMAND...: starts a step that runs beside the next ones, until `await NAME`
   local name=$1 output
   output=$(output_of "$name")
+  [ ! -e "$output" ] || fail "two steps have the name '$name'"
   budgets[$name]=$2
   beginnings[$name]=$EPOCHSECONDS
   shift 2

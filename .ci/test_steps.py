@@ -39,6 +39,9 @@ class StepsTest(unittest.TestCase):
         self.assertEqual(1, status)
         self.assertIn("budget of 1 s", output)
 
+    def test_a_step_cannot_hide_another_one_of_the_same_name(self):
+        self.assert_fails("start a 60 false; start a 60 true", "two steps have the name 'a'")
+
     def test_the_last_lines_give_times_and_skips(self):
         status, output = ci("step one 60 echo 'skip: a: no tool'; step two 70 printf 'skip: a: no tool\\nskip: b: root\\n'")
         self.assertEqual(0, status)
