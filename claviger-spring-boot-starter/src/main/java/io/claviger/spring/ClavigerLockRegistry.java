@@ -35,10 +35,14 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
         this.client = client;
     }
 
-    /** Returns the lock whose name is the key as text. Other users of the client share it under that name. */
+    /**
+     * Returns the lock whose name is the key as text. Other users of the client share it under that name.
+     *
+     * @throws IllegalArgumentException if equal keys can have different texts, as without a {@code toString} method
+     */
     @Override
     public DistributedLock obtain(Object key) {
-        return new ReentrantView(key.toString());
+        return new ReentrantView(NameText.of(key));
     }
 
     /**
@@ -48,7 +52,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key) {
-        held(key.toString()).lease.renew();
+        held(NameText.of(key)).lease.renew();
     }
 
     /**
@@ -58,7 +62,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key, Duration timeToLive) {
-        Hold hold = held(key.toString());
+        Hold hold = held(NameText.of(key));
         if (hold.expires) {
             hold.lease.renew(timeToLive);
         } else {

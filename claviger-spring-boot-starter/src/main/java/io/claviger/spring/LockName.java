@@ -5,6 +5,8 @@ import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.context.expression.MethodBasedEvaluationContext;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.ParameterNameDiscoverer;
@@ -33,6 +35,7 @@ final class LockName {
     private static final String OTHER_VARIABLES = "#([ap]\\d+|this|root)";
 
     private final Method method;
+    private final BeanFactory beans;
     private final List<Expression> parts;
 
     /**
@@ -40,7 +43,8 @@ final class LockName {
      *
      * @throws IllegalArgumentException if an expression cannot be read, or if it uses an unknown parameter
      */
-    LockName(String template, Method method) {
+    LockName(String template, Method method, BeanFactory beans) {
+        this.beans = beans;
         this.method = method;
         try {
             Expression whole = PARSER.parseExpression(template, BRACES);
@@ -117,10 +121,11 @@ final class LockName {
      * @throws IllegalArgumentException if an expression fails, or if its value is null
      */
     String of(@Nullable Object[] arguments) {
-        EvaluationContext context = new MethodBasedEvaluationContext(null, method, arguments, PARAMETERS);
+        MethodBasedEvaluationContext context = new MethodBasedEvaluationContext(null, method, arguments, PARAMETERS);
+        context.setBeanResolver(new BeanFactoryResolver(beans));
         StringBuilder name = new StringBuilder();
         for (Expression part : parts) {
-            name.append(value(part, context));
+            name.append(NameText.of(value(part, context)));
         }
         return name.toString();
     }

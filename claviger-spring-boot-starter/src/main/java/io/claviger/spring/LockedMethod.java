@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ReactiveAdapterRegistry;
@@ -31,20 +32,20 @@ final class LockedMethod {
      * Reads the settings of a method.
      *
      * @param placeholders replaces the placeholders in a text
+     * @param beans the beans that the name can refer to
      * @throws SettingException if the method cannot be locked, or if a setting is not allowed
      */
-    LockedMethod(Method method, Locked settings, UnaryOperator<String> placeholders) {
+    LockedMethod(Method method, Locked settings, UnaryOperator<String> placeholders, BeanFactory beans) {
         this.method = method;
         this.settings = settings;
         this.placeholders = placeholders;
         checkMethod();
         try {
             checkPermits();
-            this.name = new LockName(placeholders.apply(settings.value()), method);
+            this.name = new LockName(placeholders.apply(settings.value()), method, beans);
             this.options = options();
-            this.maxWait = settings.skip() && settings.maxWait().isEmpty()
-                    ? Optional.of(Duration.ZERO)
-                    : duration(settings.maxWait());
+            Optional<Duration> limit = duration(settings.maxWait());
+            this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
         } catch (IllegalArgumentException wrong) {
             throw new SettingException(place() + ": " + wrong.getMessage(), "Correct the annotation.");
         }
@@ -92,7 +93,8 @@ final class LockedMethod {
     }
 
     private Optional<Duration> duration(String text) {
-        return text.isEmpty() ? Optional.empty() : Optional.of(DurationStyle.detectAndParse(placeholders.apply(text)));
+        String value = placeholders.apply(text);
+        return value.isBlank() ? Optional.empty() : Optional.of(DurationStyle.detectAndParse(value));
     }
 
     /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */

@@ -43,7 +43,10 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     private Map<Method, LockedMethod> find(Class<?> type) {
         return MethodIntrospector.selectMethods(type, (Method method) -> {
             Locked settings = AnnotatedElementUtils.findMergedAnnotation(method, Locked.class);
-            return settings == null ? null : new LockedMethod(method, settings, this::withoutPlaceholders);
+            return settings == null
+                    ? null
+                    : new LockedMethod(
+                            method, settings, this::withoutPlaceholders, Objects.requireNonNull(beanFactory));
         });
     }
 

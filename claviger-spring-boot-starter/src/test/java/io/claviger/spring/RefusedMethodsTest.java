@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
@@ -73,7 +74,10 @@ class RefusedMethodsTest {
         Arrays.stream(Mistakes.class.getDeclaredMethods())
                 .filter(method -> method.isAnnotationPresent(Locked.class))
                 .forEach(method -> assertThatThrownBy(() -> new LockedMethod(
-                                method, method.getAnnotation(Locked.class), RefusedMethodsTest::placeholders))
+                                method,
+                                method.getAnnotation(Locked.class),
+                                RefusedMethodsTest::placeholders,
+                                new StaticListableBeanFactory()))
                         .isInstanceOfSatisfying(
                                 SettingException.class,
                                 mistake -> messages.put(
