@@ -1,5 +1,6 @@
 package io.claviger.shedlock;
 
+import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import java.time.Duration;
@@ -10,23 +11,49 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 
 /**
  * Gives ShedLock its locks. If a node crashes, its locks are free as soon as the node's session has expired, and not
- * only after {@code lockAtMostFor}.
+ * only after {@code lockAtMostFor}. {@link #untilLockAtMostFor} creates a provider with ShedLock's own contract.
+ *
+ * <p><b>Loss.</b> A node that is cut off from the server loses its locks too. The thread that acquired a lost lock is
+ * interrupted before another node can get the lock, and a warning names the lock and the reason.
+ *
+ * <p>A job that runs longer than {@code lockAtMostFor} causes a warning, but is not interrupted.
  */
 public final class ClavigerLockProvider implements ExtensibleLockProvider {
     private final LockClient client;
+    private final boolean parks;
 
     /** Creates a provider. The caller closes the client. */
     public ClavigerLockProvider(LockClient client) {
+        this(client, false);
+    }
+
+    private ClavigerLockProvider(LockClient client, boolean parks) {
         this.client = client;
+        this.parks = parks;
+    }
+
+    /**
+     * Creates a provider whose locks stay taken until the job has ended or {@code lockAtMostFor} has passed, even if the
+     * node crashes, is cut off, or closes its client. The caller closes the client.
+     *
+     * <p><b>Loss.</b> Jobs are never interrupted. If an administrator revokes a lock, or a server loses its state, the
+     * warning comes when the job ends or extends its lock.
+     */
+    public static ClavigerLockProvider untilLockAtMostFor(LockClient client) {
+        return new ClavigerLockProvider(client, true);
     }
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration wanted) {
         Duration atLeast = wanted.getLockAtLeastFor();
         LockOptions options = atLeast.isZero() ? LockOptions.DEFAULT : LockOptions.atLeast(atLeast);
-        return client.lock(wanted.getName(), options)
-                .tryAcquire()
-                .map(lease -> new HeldLock(lease, client.backend().time(), wanted, Duration.ZERO));
+        return client.lock(wanted.getName(), options).tryAcquire().map(lease -> hold(lease, wanted));
+    }
+
+    private SimpleLock hold(Lease lease, LockConfiguration wanted) {
+        Job job = new Job(wanted.getName());
+        Hold hold = parks ? new ParkedHold(client, lease, wanted.getLockAtMostFor(), job) : new SessionHold(lease, job);
+        return new HeldLock(hold, job, client.backend(), wanted, Duration.ZERO);
     }
 
     @Override

@@ -1,22 +1,29 @@
 package io.claviger.shedlock;
 
-import io.claviger.ClavigerException;
-import io.claviger.Lease;
-import io.claviger.LockOptions;
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.Optional;
-import net.javacrumbs.shedlock.core.AbstractSimpleLock;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
-/** A lock that ShedLock holds. A timer releases it after {@code lockAtMostFor}. */
-final class HeldLock extends AbstractSimpleLock {
-    private final Lease lease;
-    private final TimeSource time;
+/**
+ * A lock that ShedLock holds. A timer ends it after {@code lockAtMostFor}.
+ *
+ * <p>Unlike ShedLock's {@code AbstractSimpleLock}, it can be unlocked after an extension has failed. ShedLock calls
+ * {@code unlock} then, and only that call tells that the job has ended.
+ */
+final class HeldLock implements SimpleLock {
+    private final Hold hold;
+    private final Job job;
+    private final LockBackend backend;
+    private final LockConfiguration config;
     private final long startNanos;
     private final Duration keep;
     private final TimeSource.Timer end;
+    private volatile boolean usable = true;
 
     /**
      * Starts the timer.
@@ -24,54 +31,68 @@ final class HeldLock extends AbstractSimpleLock {
      * @param keep how long the lock stays taken from now on, even if it is unlocked earlier. The minimum time of the
      *     first configuration does not count here, because it is part of the grant
      */
-    HeldLock(Lease lease, TimeSource time, LockConfiguration config, Duration keep) {
-        super(config);
-        this.lease = lease;
-        this.time = time;
-        this.startNanos = time.nanoTime();
+    HeldLock(Hold hold, Job job, LockBackend backend, LockConfiguration config, Duration keep) {
+        this.hold = hold;
+        this.job = job;
+        this.backend = backend;
+        this.config = config;
+        this.startNanos = backend.time().nanoTime();
         this.keep = keep;
-        this.end = time.schedule(lease::releaseAsync, config.getLockAtMostFor().toNanos());
+        Duration atMost = config.getLockAtMostFor();
+        Runnable expire = () -> {
+            hold.expire();
+            Callbacks.run(backend.executor(), () -> job.overran(atMost));
+        };
+        this.end = backend.time().schedule(expire, atMost.toNanos());
     }
 
     @Override
-    protected void doUnlock() {
-        end.cancel();
-        Duration rest = keep.minus(elapsed());
-        if (rest.isNegative() || rest.isZero()) {
-            lease.close();
-        } else {
-            park(rest);
-        }
-    }
-
-    /** Keeps the lock taken without a holder. */
-    private void park(Duration rest) {
-        try {
-            lease.handOff(rest.compareTo(LockOptions.MIN_LEASE) < 0 ? LockOptions.MIN_LEASE : rest);
-        } catch (ClavigerException | IllegalStateException ended) {
-            // The lock was lost, or lockAtMostFor has passed. ShedLock expects no exception then.
-            return;
-        }
+    public void unlock() {
+        checkUsable();
+        usable = false;
+        job.end();
+        stopTimer();
+        hold.release(keep.minus(elapsed()));
     }
 
     @Override
-    protected Optional<SimpleLock> doExtend(LockConfiguration longer) {
-        end.cancel();
-        // The timer may be late, so the time counts.
-        boolean over = elapsed().compareTo(lockConfiguration.getLockAtMostFor()) >= 0;
-        if (over || !lease.isValid()) {
-            lease.close();
+    public Optional<SimpleLock> extend(Duration lockAtMostFor, Duration lockAtLeastFor) {
+        checkUsable();
+        LockConfiguration longer =
+                new LockConfiguration(ClockProvider.now(), config.getName(), lockAtMostFor, lockAtLeastFor);
+        if (!stopTimer()) {
+            hold.release(Duration.ZERO);
             return Optional.empty();
         }
-        return Optional.of(new HeldLock(lease, time, longer, longer.getLockAtLeastFor()));
+        if (!hold.extend(lockAtMostFor)) {
+            return Optional.empty();
+        }
+        usable = false;
+        return Optional.of(new HeldLock(hold, job, backend, longer, lockAtLeastFor));
+    }
+
+    /** Returns whether {@code lockAtMostFor} has not passed. The timer may be late, so the clock decides. */
+    private boolean stopTimer() {
+        end.cancel();
+        boolean inTime = elapsed().compareTo(config.getLockAtMostFor()) < 0;
+        if (!inTime) {
+            job.overran(config.getLockAtMostFor());
+        }
+        return inTime;
+    }
+
+    private void checkUsable() {
+        if (!usable) {
+            throw new IllegalStateException("the lock '" + config.getName() + "' was already unlocked or extended");
+        }
+    }
+
+    private Duration elapsed() {
+        return Duration.ofNanos(backend.time().nanoTime() - startNanos);
     }
 
     @Override
     public String toString() {
-        return lease.toString();
-    }
-
-    private Duration elapsed() {
-        return Duration.ofNanos(time.nanoTime() - startNanos);
+        return "Lock[" + config.getName() + "]";
     }
 }

@@ -20,10 +20,14 @@ abstract class ProviderContract extends AbstractExtensibleLockProviderIntegratio
     /** Returns the address of an empty set of locks. */
     abstract String newLocks() throws Exception;
 
+    ClavigerLockProvider provider(LockClient client) {
+        return new ClavigerLockProvider(client);
+    }
+
     @BeforeEach
     void open() throws Exception {
         client = LockClient.connect(newLocks());
-        provider = new ClavigerLockProvider(client);
+        provider = provider(client);
     }
 
     @AfterEach

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -75,6 +77,28 @@ class ShedLockTest {
         int[] runs = {0};
         withoutSpring(LOCKS.client(), () -> runs[0]++);
         assertThat(runs[0]).isEqualTo(1);
+    }
+
+    @Configuration
+    @EnableAutoConfiguration
+    static class OwnContract {
+        @Bean
+        LockProvider lockProvider(LockClient client) {
+            return ClavigerLockProvider.untilLockAtMostFor(client);
+        }
+    }
+
+    @Test
+    void aLockCanOutliveItsNode() {
+        LockConfiguration job = new LockConfiguration(Instant.now(), "daily", Duration.ofHours(2), Duration.ZERO);
+        new ApplicationContextRunner()
+                .withUserConfiguration(OwnContract.class)
+                .withBean(LockClient.class, () -> LockClient.connect("local:own-contract"))
+                .run(node ->
+                        assertThat(node.getBean(LockProvider.class).lock(job)).isPresent());
+        try (LockClient other = LockClient.connect("local:own-contract")) {
+            assertThat(other.lock("daily").tryAcquire()).isEmpty();
+        }
     }
 
     private static void withoutSpring(LockClient client, Runnable job) {

@@ -1,0 +1,97 @@
+package io.claviger.shedlock;
+
+import io.claviger.ClavigerException;
+import io.claviger.CurrentLeases;
+import io.claviger.Lease;
+import io.claviger.LossReason;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import net.javacrumbs.shedlock.core.LockingTaskExecutor;
+
+/** The work under one lock, from the grant to the unlock. Learns of the loss of the lock, and reports it once. */
+final class Job {
+    private static final System.Logger LOG = System.getLogger("io.claviger.shedlock");
+    private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+    private static final ThreadLocal<Worker> WORKERS = ThreadLocal.withInitial(Worker::new);
+
+    /** A thread that runs jobs, perhaps one inside another. */
+    private static final class Worker {
+        private final Thread thread = Thread.currentThread();
+
+        /** The number of jobs that were interrupted and have not ended. Guarded by this. */
+        private int interrupted;
+    }
+
+    private final String name;
+    private final Worker worker = WORKERS.get();
+    private final boolean hasExecutor = STACK.walk(
+            calls -> calls.anyMatch(call -> LockingTaskExecutor.class.isAssignableFrom(call.getDeclaringClass())));
+    private final AtomicBoolean warned = new AtomicBoolean();
+    private final int interruptedBefore;
+
+    /** Guarded by the worker, like the field below. */
+    private boolean running = true;
+
+    private boolean interrupted;
+
+    /** Begins a job in this thread. */
+    Job(String name) {
+        this.name = name;
+        synchronized (worker) {
+            this.interruptedBefore = worker.interrupted;
+        }
+    }
+
+    /** Interrupts the job if it still runs, and warns. */
+    void lost(LossReason reason) {
+        // Without an executor of ShedLock, a thread may leave a lock to lockAtMostFor, and then close the client
+        // itself.
+        boolean stopped = (hasExecutor || reason != LossReason.CLIENT_CLOSED) && interrupt();
+        warn("the lock '" + name + "' is lost: " + reason + ". " + (stopped ? "Its job was interrupted. " : "")
+                + "Another node may run the job at the same time");
+    }
+
+    /** Warns that the job has run longer than its lock lasts. */
+    void overran(Duration atMost) {
+        warn("the lock '" + name + "' has expired before its job ended: lockAtMostFor is " + atMost
+                + ". Another node may run the job at the same time. Increase lockAtMostFor");
+    }
+
+    /** Warns that an action, such as {@code release}, has failed. */
+    void failed(String action, ClavigerException failure) {
+        warn("cannot " + action + " the lock '" + name + "': " + failure.getMessage()
+                + ". The lock is lost, or it ends by itself");
+    }
+
+    private void warn(String message) {
+        if (!warned.getAndSet(true)) {
+            // A name can come from the arguments of a job, and must not begin a line of its own.
+            LOG.log(System.Logger.Level.WARNING, message.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "?"));
+        }
+    }
+
+    private boolean interrupt() {
+        synchronized (worker) {
+            if (running && !interrupted) {
+                interrupted = true;
+                worker.interrupted++;
+                worker.thread.interrupt();
+            }
+            return interrupted;
+        }
+    }
+
+    /** Ends the job, and clears its interrupt. The interrupt stays if work around the job has lost its lock too. */
+    void end() {
+        boolean othersHold = CurrentLeases.get().stream().allMatch(Lease::isValid);
+        synchronized (worker) {
+            running = false;
+            if (interrupted) {
+                worker.interrupted--;
+                if (othersHold && worker.interrupted <= interruptedBefore && worker.thread == Thread.currentThread()) {
+                    Thread.interrupted();
+                }
+            }
+        }
+    }
+}
