@@ -104,8 +104,6 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
             while (!stopping.isDone()) {
                 try {
                     campaignOnce();
-                } catch (LeaseLostException lost) {
-                    LOG.warn("no longer the leader: " + lost.getMessage());
                 } catch (Exception | Error failed) {
                     LOG.error("gave up the leadership of '" + role.name() + "', because a listener failed", failed);
                     pause();
@@ -136,11 +134,18 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
                 return;
             }
             Term term = new Term(lease, new CompletableFuture<>());
+            // The warning does not wait for the listeners, which may ignore the interrupt or fail because of it.
+            lease.onLost(reason -> LOG.warn("lost the leadership of '" + role.name() + "': " + reason));
             try {
                 LockedRun.run(lease, held -> {
                     events.publishEvent(new OnGrantedEvent(ClavigerLeaderInitiator.this, term, role.name()));
                     CompletableFuture.anyOf(stopping, term.end).get();
                 });
+            } catch (LeaseLostException lost) {
+                if (lease.isValid()) {
+                    // A listener has lost another lock.
+                    throw lost;
+                }
             } finally {
                 term.yield();
                 events.publishEvent(new OnRevokedEvent(ClavigerLeaderInitiator.this, term, role.name()));

@@ -7,10 +7,14 @@ import io.claviger.LossReason;
 import io.claviger.test.TestLocks;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.event.EventListener;
 import org.springframework.integration.leader.event.AbstractLeaderEvent;
 import org.springframework.integration.leader.event.OnGrantedEvent;
@@ -78,6 +82,30 @@ class ClavigerLeaderInitiatorTest {
             assertNext("a leads billing");
         });
         assertNext("a stops billing");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aLossIsLoggedWhileAListenerStillRuns(CapturedOutput log) {
+        Semaphore mayReturn = new Semaphore(0);
+        Instance slow = new Instance("slow") {
+            @Override
+            public void changed(AbstractLeaderEvent event) {
+                super.changed(event);
+                mayReturn.acquireUninterruptibly();
+                mayReturn.release();
+            }
+        };
+        application(slow).run(a -> {
+            try {
+                assertNext("slow leads billing");
+                locks.lose(ROLE, LossReason.REVOKED);
+                assertThat(log).contains("lost the leadership of 'billing': REVOKED");
+            } finally {
+                mayReturn.release();
+            }
+            assertNext("slow stops billing");
+        });
     }
 
     @Test
