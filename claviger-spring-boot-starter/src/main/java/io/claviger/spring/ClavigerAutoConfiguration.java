@@ -7,19 +7,28 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.io.ResourceLoader;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.LockRegistry;
-import org.springframework.integration.support.locks.RenewableLockRegistry;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.util.ClassUtils;
 
@@ -29,8 +38,24 @@ import org.springframework.util.ClassUtils;
 class ClavigerAutoConfiguration {
 
     @Bean
-    static LockedPostProcessor clavigerLockedPostProcessor(ObjectProvider<LockClient> client) {
-        return new LockedPostProcessor(client);
+    static LockedPostProcessor clavigerLockedPostProcessor(
+            ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans) {
+        return new LockedPostProcessor(client, beans);
+    }
+
+    @Bean(ShutdownOrder.BEAN)
+    static ShutdownOrder clavigerShutdownOrder(ConfigurableApplicationContext context) {
+        checkBoot(SpringBootVersion.getVersion());
+        return new ShutdownOrder(context, (DefaultListableBeanFactory) context.getBeanFactory());
+    }
+
+    /** Refuses old versions of Spring Boot, which would fail later with an error that names no version. */
+    static void checkBoot(String version) {
+        if (version.matches("(2|3\\.[0-4])\\..*")) {
+            throw new SettingException(
+                    "Claviger's starter needs Spring Boot 3.5 or newer, but this is " + version + ".",
+                    "Upgrade Spring Boot, or use claviger-client without the starter.");
+        }
     }
 
     /** The client, unless the application has one of its own. */
@@ -42,13 +67,14 @@ class ClavigerAutoConfiguration {
             return new OwnLocks();
         }
 
+        /** Never lazy: the first lock may be needed at shutdown, when Spring creates no beans. */
         @Bean
+        @Lazy(false)
         LockClient lockClient(
-                ClavigerProperties settings,
-                @Value("${spring.application.name:application}") String program,
-                OwnLocks locks) {
+                ClavigerProperties settings, @Value("${spring.application.name:}") String program, OwnLocks locks) {
             try {
-                return open(settings, program).withListener(locks);
+                return open(settings, program.isBlank() ? "application" : program)
+                        .withListener(locks);
             } catch (IllegalArgumentException wrong) {
                 throw new SettingException(
                         "'claviger.url=" + settings.url() + "' cannot be used: " + wrong.getMessage(),
@@ -95,8 +121,18 @@ class ClavigerAutoConfiguration {
 
     /** Fences the data sources of the application, if {@code claviger.fence} is set. */
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnBooleanProperty("claviger.fence")
+    @Conditional(Fence.IsOn.class)
     static class Fence {
+        /** Takes {@code on} and {@code yes} as true, and refuses other text. {@code @ConditionalOnProperty} does neither. */
+        static final class IsOn implements Condition {
+            @Override
+            public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+                return Boolean.TRUE.equals(Binder.get(context.getEnvironment())
+                        .bind("claviger.fence", Boolean.class)
+                        .orElse(false));
+            }
+        }
+
         @Bean
         static BeanPostProcessor clavigerFence(ResourceLoader application) {
             if (!ClassUtils.isPresent("io.claviger.fence.FencedDataSource", application.getClassLoader())) {
@@ -108,10 +144,12 @@ class ClavigerAutoConfiguration {
         }
     }
 
+    /** The registry needs Spring Integration 7, which comes with Spring Boot 4. */
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(RenewableLockRegistry.class)
+    @ConditionalOnClass(DistributedLock.class)
     static class Integration {
         @Bean
+        @Lazy(false)
         @ConditionalOnMissingBean(LockRegistry.class)
         ClavigerLockRegistry clavigerLockRegistry(LockClient client) {
             return new ClavigerLockRegistry(client);
@@ -122,12 +160,14 @@ class ClavigerAutoConfiguration {
     @ConditionalOnClass({LockProvider.class, ClavigerLockProvider.class})
     static class ShedLock {
         @Bean
+        @Lazy(false)
         @ConditionalOnMissingBean(LockProvider.class)
         ClavigerLockProvider clavigerLockProvider(LockClient client) {
             return new ClavigerLockProvider(client);
         }
     }
 
+    /** The indicator needs the health classes of Spring Boot 4. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)
     static class HealthCheck {

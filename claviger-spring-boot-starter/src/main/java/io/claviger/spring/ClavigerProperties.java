@@ -5,15 +5,23 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The settings of the locks. A misspelled property stops the application.
+ * The settings of the locks. A misspelled property stops the application. An empty property counts as not set.
  *
  * @param url the address of the locks, such as claviger://lock1?ca=ca.pem, dynamodb:TABLE, or local: for tests
  * @param password the password of the server
- * @param fence whether the databases of the application refuse the transactions of earlier lock holders. This needs
- *     claviger-fence
+ * @param fence whether the databases of the application refuse the transactions of earlier lock holders. True or false.
+ *     This needs claviger-fence
  */
 @ConfigurationProperties(prefix = "claviger", ignoreUnknownFields = false)
 record ClavigerProperties(
-        @DefaultValue("claviger://localhost") String url,
+        @DefaultValue(ClavigerProperties.DEFAULT_URL) String url,
         @Nullable String password,
-        @DefaultValue("false") boolean fence) {}
+        // Text, because Spring Boot reports an empty Boolean as an unknown property.
+        @DefaultValue("false") String fence) {
+    static final String DEFAULT_URL = "claviger://localhost";
+
+    ClavigerProperties {
+        url = url.isBlank() ? DEFAULT_URL : url;
+        password = password == null || password.isEmpty() ? null : password;
+    }
+}

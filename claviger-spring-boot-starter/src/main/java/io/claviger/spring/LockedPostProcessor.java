@@ -12,6 +12,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -21,7 +22,11 @@ import org.springframework.util.ClassUtils;
 final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor {
     private final Map<Class<?>, Map<Method, LockedMethod>> methods = new ConcurrentHashMap<>();
 
-    LockedPostProcessor(ObjectProvider<LockClient> client) {
+    /** The field of the superclass is private in Spring 6. */
+    private final ConfigurableBeanFactory beans;
+
+    LockedPostProcessor(ObjectProvider<LockClient> client, ConfigurableBeanFactory beans) {
+        this.beans = beans;
         this.advisor = new DefaultPointcutAdvisor(
                 new LockedMethods(), new LockedInterceptor(this::methodOf, client::getObject));
         // The lock comes before the transaction, so it is released after the commit.
@@ -43,15 +48,12 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     private Map<Method, LockedMethod> find(Class<?> type) {
         return MethodIntrospector.selectMethods(type, (Method method) -> {
             Locked settings = AnnotatedElementUtils.findMergedAnnotation(method, Locked.class);
-            return settings == null
-                    ? null
-                    : new LockedMethod(
-                            method, settings, this::withoutPlaceholders, Objects.requireNonNull(beanFactory));
+            return settings == null ? null : new LockedMethod(method, settings, this::withoutPlaceholders, beans);
         });
     }
 
     private String withoutPlaceholders(String text) {
-        return String.valueOf(Objects.requireNonNull(beanFactory).resolveEmbeddedValue(text));
+        return String.valueOf(beans.resolveEmbeddedValue(text));
     }
 
     private LockedMethod methodOf(MethodInvocation call) {

@@ -9,6 +9,7 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.shedlock.ClavigerLockProvider;
 import io.claviger.testkit.FaultProxy;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
@@ -21,6 +22,7 @@ import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -102,6 +104,55 @@ class AutoConfigurationTest {
     }
 
     @Test
+    void everySpellingOfTrueSwitchesTheFenceOn() {
+        for (String on : List.of("on", "yes", "1", "TRUE")) {
+            runner.withPropertyValues("claviger.url=local:", "claviger.fence=" + on)
+                    .run(context -> assertThat(context).as(on).hasBean("clavigerFence"));
+        }
+    }
+
+    @Test
+    void anEmptyPropertyIsNotSet() throws Exception {
+        ApplicationContextRunner empty = runner.withPropertyValues(
+                "claviger.password=${LOCK_PASSWORD:}", "claviger.fence=${LOCK_FENCE:}", "spring.application.name=");
+        try (ClavigerServer server = ClavigerServer.start(
+                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build())) {
+            int port = server.fronts().get(0).address().getPort();
+            empty.withPropertyValues("claviger.url=claviger://localhost:" + port)
+                    .run(context -> {
+                        LockClient client = context.getBean(LockClient.class);
+                        client.runLocked(
+                                "a",
+                                lease -> assertThat(client.holders("a").toString())
+                                        .contains("application"));
+                    });
+        }
+        empty.withPropertyValues("claviger.url=local:")
+                .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean("clavigerFence"));
+        empty.withPropertyValues("claviger.url=${LOCK_URL:}")
+                .withBean(LockClient.class, () -> LockClient.connect("local:"))
+                .run(context -> assertThat(
+                                context.getBean(ClavigerProperties.class).url())
+                        .isEqualTo("claviger://localhost"));
+    }
+
+    @Test
+    void springIntegration6HasNoRegistry() {
+        runner.withPropertyValues("claviger.url=local:")
+                .withClassLoader(new FilteredClassLoader(DistributedLock.class))
+                .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean("clavigerLockRegistry"));
+    }
+
+    @Test
+    void anOldSpringBootIsNamed() {
+        List.of("3.5.0", "4.0.0-M1", "4.2.0", "20.0.0").forEach(ClavigerAutoConfiguration::checkBoot);
+        for (String old : List.of("2.7.18", "3.0.0", "3.4.12")) {
+            assertThatThrownBy(() -> ClavigerAutoConfiguration.checkBoot(old))
+                    .hasMessageContaining("needs Spring Boot 3.5 or newer, but this is " + old);
+        }
+    }
+
+    @Test
     void onlyTheClientIsNeeded() {
         runner.withPropertyValues("claviger.url=local:")
                 .withClassLoader(new FilteredClassLoader(
@@ -127,6 +178,7 @@ class AutoConfigurationTest {
     @Test
     void aMistakeInThePropertiesStopsTheApplication() {
         assertRefused("claviger.ulr=local:", "claviger.ulr");
+        assertRefused("claviger.fence=ture", "ture");
         runner.withPropertyValues("claviger.ulr=local:")
                 .run(context -> assertThat(new UnknownPropertyAnalyzer()
                                 .analyze(Objects.requireNonNull(context.getStartupFailure())))
