@@ -11,7 +11,9 @@
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.parameters>true</maven.compiler.parameters>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <sources>src</sources>
   </properties>
 
   <dependencyManagement>
@@ -35,8 +37,8 @@
   </dependencies>
 
   <build>
-    <sourceDirectory>src</sourceDirectory>
-    <directory>../target/platforms/${platform.artifact}-${platform.version}</directory>
+    <sourceDirectory>${sources}</sourceDirectory>
+    <directory>../target/platforms/${platform.name}</directory>
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -45,7 +47,67 @@
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.9.0</version>
+        <executions>
+          <execution>
+            <phase>compile</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <outputFile>${project.build.directory}/classpath</outputFile>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- An application with the starter, and with the libraries that the starter adapts. -->
+      <id>starter</id>
+      <activation>
+        <property>
+          <name>platform.program</name>
+          <value>Application</value>
+        </property>
+      </activation>
+      <properties>
+        <sources>starter</sources>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>io.claviger</groupId>
+          <artifactId>claviger-spring-boot-starter</artifactId>
+          <version>${claviger.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.claviger</groupId>
+          <artifactId>claviger-shedlock</artifactId>
+          <version>${claviger.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>net.javacrumbs.shedlock</groupId>
+          <artifactId>shedlock-spring</artifactId>
+          <version>${platform.shedlock}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-actuator</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-jdbc</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework.integration</groupId>
+          <artifactId>spring-integration-core</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>com.h2database</groupId>
+          <artifactId>h2</artifactId>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
