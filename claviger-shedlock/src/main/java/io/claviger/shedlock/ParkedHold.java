@@ -40,7 +40,8 @@ final class ParkedHold implements Hold {
 
     @Override
     public void expire() {
-        // A parked lock ends by itself.
+        // A parked lock also ends by itself, but on DynamoDB some seconds later.
+        client.adoptAsync(ticket).thenAccept(Lease::releaseAsync);
     }
 
     @Override
