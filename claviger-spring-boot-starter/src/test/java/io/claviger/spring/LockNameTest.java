@@ -7,6 +7,7 @@ import io.claviger.CurrentLeases;
 import io.claviger.LockClient;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;
+import java.nio.CharBuffer;
 import java.nio.file.Path;
 import java.time.DayOfWeek;
 import java.time.LocalDate;
@@ -28,6 +29,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -121,7 +123,7 @@ class LockNameTest {
         return nested(value).stream().map(each -> name("{#id}", each)).toList();
     }
 
-    private static Set<Object> setOf(Object... elements) {
+    private static Set<Object> setOf(@Nullable Object... elements) {
         return new LinkedHashSet<>(Arrays.asList(elements));
     }
 
@@ -138,7 +140,7 @@ class LockNameTest {
                 'c',
                 "",
                 "java.lang.Object@1b6d3586",
-                new StringBuilder("ann@cafe"),
+                CharBuffer.wrap("ann@cafe"),
                 new BigDecimal("1.50"),
                 new UUID(1, 2),
                 LocalDate.of(2026, 1, 2),
@@ -264,10 +266,13 @@ class LockNameTest {
                     ClavigerLockRegistry registry = context.getBean(ClavigerLockRegistry.class);
                     Lock lock = registry.obtain(new long[] {7, 8});
                     lock.lock();
-                    registry.renewLock(setOf(8, 7));
-                    assertThat(context.getBean(LockClient.class).holders("[7, 8]"))
-                            .hasSize(1);
-                    lock.unlock();
+                    try {
+                        registry.renewLock(setOf(8, 7));
+                        assertThat(context.getBean(LockClient.class).holders("[7, 8]"))
+                                .hasSize(1);
+                    } finally {
+                        lock.unlock();
+                    }
                     assertThatThrownBy(() -> registry.obtain(List.of(new Account())))
                             .isInstanceOf(IllegalArgumentException.class)
                             .hasMessageContaining("LockNameTest$Account " + NO_TEXT);

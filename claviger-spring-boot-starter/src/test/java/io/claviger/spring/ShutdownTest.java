@@ -96,8 +96,11 @@ class ShutdownTest {
                 Named.of("registry", (context, work) -> {
                     var lock = context.getBean(ClavigerLockRegistry.class).obtain(NAME);
                     lock.lock();
-                    work.run();
-                    lock.unlock();
+                    try {
+                        work.run();
+                    } finally {
+                        lock.unlock();
+                    }
                 }));
     }
 
