@@ -180,7 +180,8 @@ final class LockName {
     /** Returns the variables of the parameters. Without {@code javac -parameters}, they only have numbers. */
     private static List<String> parameters(Method method) {
         String[] names = PARAMETERS.getParameterNames(method);
-        return IntStream.range(0, method.getParameterCount())
+        // The last parameter of a suspend function has no name.
+        return IntStream.range(0, names == null ? method.getParameterCount() : names.length)
                 .mapToObj(i -> "#" + (names == null ? "p" + i : names[i]))
                 .toList();
     }
