@@ -2,11 +2,18 @@ package io.claviger.fence;
 
 import io.claviger.FencingToken;
 import io.claviger.NotHoldingException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.SdkRequest;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
@@ -17,6 +24,7 @@ import software.amazon.awssdk.services.dynamodb.model.BatchExecuteStatementReque
 import software.amazon.awssdk.services.dynamodb.model.BatchWriteItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
 import software.amazon.awssdk.services.dynamodb.model.DeleteItemRequest;
+import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
 import software.amazon.awssdk.services.dynamodb.model.ExecuteStatementRequest;
 import software.amazon.awssdk.services.dynamodb.model.ExecuteTransactionRequest;
 import software.amazon.awssdk.services.dynamodb.model.PutItemRequest;
@@ -39,14 +47,25 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
  * {@link Fence#current()}.
  *
  * <p><b>Limits.</b> The guard protects items that the later holder has written, not those that it has only read. A
- * deleted item forgets its token, so mark it as deleted instead. Batches, transactions and PartiQL are refused under a
- * lock, because they cannot be guarded this way.
+ * deleted item forgets its token, so mark it as deleted instead. Under a lock, batches, transactions, PartiQL and the
+ * legacy parameters {@code Expected} and {@code AttributeUpdates} are refused with an
+ * {@link UnsupportedOperationException}, because they cannot be guarded this way.
  */
 public final class DynamoFence implements ExecutionInterceptor {
     private static final ExecutionAttribute<List<Fence>> FENCES = new ExecutionAttribute<>("claviger-fences");
 
     /** Matches the keyword, not a placeholder such as {@code #set}. An attribute with this name needs a placeholder. */
-    private static final Pattern SET = Pattern.compile("(?i)(?<![#:\\w.])SET\\s");
+    private static final Pattern SET = Pattern.compile("(?i)(?<![#:\\w.])SET\\b\\s*");
+
+    /** Matches DynamoDB's complaints that the fence's condition or attribute can cause. It has no codes for them. */
+    private static final Pattern CAUSED_BY_FENCE = Pattern.compile("(?i)size|too many operators|overlap|fence");
+
+    private static final Pattern TOKEN = Pattern.compile("\\d{1,16}");
+
+    /** The start of the fence's placeholders. */
+    private static final String STEM = "fence";
+
+    private static final int MAX_EXPRESSION_BYTES = 4_096;
 
     /** Creates the interceptor. */
     public DynamoFence() {}
@@ -54,8 +73,9 @@ public final class DynamoFence implements ExecutionInterceptor {
     @Override
     public SdkRequest modifyRequest(Context.ModifyRequest context, ExecutionAttributes attributes) {
         SdkRequest request = context.request();
-        List<Fence> fences = Fence.current();
-        if (fences.isEmpty()) {
+        List<Fence> fences = oldestOfEachName(Fence.current());
+        // A client can have this interceptor twice.
+        if (fences.isEmpty() || attributes.getAttribute(FENCES) != null) {
             return request;
         }
         attributes.putAttribute(FENCES, fences);
@@ -74,67 +94,127 @@ public final class DynamoFence implements ExecutionInterceptor {
                 || request instanceof BatchExecuteStatementRequest
                 || request instanceof ExecuteTransactionRequest) {
             String kind = request.getClass().getSimpleName().replace("Request", "");
-            throw new UnsupportedOperationException("refused: " + kind + " cannot be guarded under " + fences.get(0)
-                    + ". Use PutItem, UpdateItem or DeleteItem, or a client without this interceptor");
+            throw refusal(kind, fences, "Use PutItem, UpdateItem or DeleteItem");
         }
         return request;
     }
 
+    /** Returns one fence for each attribute. If a name has several tokens, the oldest one decides. */
+    private static List<Fence> oldestOfEachName(List<Fence> fences) {
+        Map<String, Fence> oldest = new LinkedHashMap<>();
+        for (Fence fence : fences) {
+            oldest.merge(fence.name(), fence, (one, other) -> one.token().isNewerThan(other.token()) ? other : one);
+        }
+        return List.copyOf(oldest.values());
+    }
+
     private static PutItemRequest fenced(PutItemRequest put, List<Fence> fences) {
+        refuseLegacy(put.expected(), "Expected", "ConditionExpression", fences);
+        String stem = unusedStem(put.expressionAttributeNames(), put.expressionAttributeValues());
         Map<String, AttributeValue> item = new HashMap<>(put.item());
         fences.forEach(fence -> item.put(attribute(fence), token(fence)));
         return put.toBuilder()
                 .item(item)
-                .conditionExpression(condition(put.conditionExpression(), fences))
-                .expressionAttributeNames(names(put.expressionAttributeNames(), fences))
-                .expressionAttributeValues(values(put.expressionAttributeValues(), fences))
+                .expected(null)
+                .conditionExpression(condition(put.conditionExpression(), fences, stem))
+                .expressionAttributeNames(names(put.expressionAttributeNames(), fences, stem))
+                .expressionAttributeValues(values(put.expressionAttributeValues(), fences, stem))
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)
                 .build();
     }
 
     private static UpdateItemRequest fenced(UpdateItemRequest update, List<Fence> fences) {
+        refuseLegacy(update.attributeUpdates(), "AttributeUpdates", "UpdateExpression", fences);
+        refuseLegacy(update.expected(), "Expected", "ConditionExpression", fences);
+        String stem = unusedStem(update.expressionAttributeNames(), update.expressionAttributeValues());
         return update.toBuilder()
-                .updateExpression(assignment(update.updateExpression(), fences))
-                .conditionExpression(condition(update.conditionExpression(), fences))
-                .expressionAttributeNames(names(update.expressionAttributeNames(), fences))
-                .expressionAttributeValues(values(update.expressionAttributeValues(), fences))
+                .attributeUpdates(null)
+                .expected(null)
+                .updateExpression(withinLimit(assignment(update.updateExpression(), fences, stem), fences))
+                .conditionExpression(condition(update.conditionExpression(), fences, stem))
+                .expressionAttributeNames(names(update.expressionAttributeNames(), fences, stem))
+                .expressionAttributeValues(values(update.expressionAttributeValues(), fences, stem))
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)
                 .build();
     }
 
     private static DeleteItemRequest fenced(DeleteItemRequest delete, List<Fence> fences) {
+        refuseLegacy(delete.expected(), "Expected", "ConditionExpression", fences);
+        String stem = unusedStem(delete.expressionAttributeNames(), delete.expressionAttributeValues());
         return delete.toBuilder()
-                .conditionExpression(condition(delete.conditionExpression(), fences))
-                .expressionAttributeNames(names(delete.expressionAttributeNames(), fences))
-                .expressionAttributeValues(values(delete.expressionAttributeValues(), fences))
+                .expected(null)
+                .conditionExpression(condition(delete.conditionExpression(), fences, stem))
+                .expressionAttributeNames(names(delete.expressionAttributeNames(), fences, stem))
+                .expressionAttributeValues(values(delete.expressionAttributeValues(), fences, stem))
                 .returnValuesOnConditionCheckFailure(ReturnValuesOnConditionCheckFailure.ALL_OLD)
                 .build();
     }
 
-    private static String condition(@Nullable String own, List<Fence> fences) {
-        StringBuilder all = new StringBuilder(own == null ? "" : "(" + own + ")");
-        for (int i = 0; i < fences.size(); i++) {
-            all.append(all.isEmpty() ? "" : " AND ")
-                    .append("(attribute_not_exists(#fence")
-                    .append(i)
-                    .append(") OR #fence")
-                    .append(i)
-                    .append(" <= :fence")
-                    .append(i)
-                    .append(")");
+    /** DynamoDB accepts no expression beside a legacy parameter, and the legacy ones cannot express the fence. */
+    private static void refuseLegacy(Map<String, ?> value, String parameter, String modern, List<Fence> fences) {
+        if (!value.isEmpty()) {
+            throw refusal("the legacy parameter " + parameter, fences, "Use " + modern);
         }
-        return all.toString();
+    }
+
+    private static String withinLimit(String expression, List<Fence> fences) {
+        if (expression.getBytes(StandardCharsets.UTF_8).length > MAX_EXPRESSION_BYTES) {
+            throw refusal(
+                    "an expression that exceeds " + MAX_EXPRESSION_BYTES + " bytes together with the fence",
+                    fences,
+                    "Use a shorter one");
+        }
+        return expression;
+    }
+
+    private static UnsupportedOperationException refusal(String subject, List<Fence> fences, String remedy) {
+        return new UnsupportedOperationException("refused: " + subject + " cannot be guarded under " + fences.get(0)
+                + ". " + remedy + ", or a client without this interceptor");
+    }
+
+    /** Returns a start for the fence's placeholders that none of the caller's has. */
+    private static String unusedStem(Map<String, String> names, Map<String, AttributeValue> values) {
+        Set<String> taken = new HashSet<>(names.keySet());
+        taken.addAll(values.keySet());
+        return Stream.iterate(STEM, stem -> stem + "_")
+                .filter(stem -> taken.stream().noneMatch(placeholder -> placeholder.startsWith(stem, 1)))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static String condition(@Nullable String own, List<Fence> fences, String stem) {
+        StringJoiner all = new StringJoiner(" AND ");
+        if (own != null) {
+            // DynamoDB refuses double parentheses.
+            all.add(isInParentheses(own.strip()) ? own : "(" + own + ")");
+        }
+        for (int i = 0; i < fences.size(); i++) {
+            all.add("(attribute_not_exists(#" + stem + i + ") OR #" + stem + i + " <= :" + stem + i + ")");
+        }
+        return withinLimit(all.toString(), fences);
+    }
+
+    /** Whether the first parenthesis closes at the very end. Expressions have no literals that could hide one. */
+    private static boolean isInParentheses(String expression) {
+        int depth = 0;
+        for (int i = 0; i < expression.length(); i++) {
+            if (expression.charAt(i) == '(') {
+                depth++;
+            } else if (expression.charAt(i) == ')') {
+                depth--;
+            }
+            if (depth == 0) {
+                return i > 0 && i == expression.length() - 1;
+            }
+        }
+        return false;
     }
 
     /** Adds the tokens to the SET clause of an update, which may occur only once. */
-    static String assignment(@Nullable String own, List<Fence> fences) {
-        StringBuilder tokens = new StringBuilder();
+    static String assignment(@Nullable String own, List<Fence> fences, String stem) {
+        StringJoiner tokens = new StringJoiner(", ", "SET ", "");
         for (int i = 0; i < fences.size(); i++) {
-            tokens.append(i == 0 ? "SET " : ", ")
-                    .append("#fence")
-                    .append(i)
-                    .append(" = :fence")
-                    .append(i);
+            tokens.add("#" + stem + i + " = :" + stem + i);
         }
         if (own == null) {
             return tokens.toString();
@@ -142,18 +222,19 @@ public final class DynamoFence implements ExecutionInterceptor {
         return SET.matcher(own).find() ? SET.matcher(own).replaceFirst(tokens + ", ") : own + " " + tokens;
     }
 
-    private static Map<String, String> names(Map<String, String> own, List<Fence> fences) {
+    private static Map<String, String> names(Map<String, String> own, List<Fence> fences, String stem) {
         Map<String, String> names = new HashMap<>(own);
         for (int i = 0; i < fences.size(); i++) {
-            names.put("#fence" + i, attribute(fences.get(i)));
+            names.put("#" + stem + i, attribute(fences.get(i)));
         }
         return names;
     }
 
-    private static Map<String, AttributeValue> values(Map<String, AttributeValue> own, List<Fence> fences) {
+    private static Map<String, AttributeValue> values(
+            Map<String, AttributeValue> own, List<Fence> fences, String stem) {
         Map<String, AttributeValue> values = new HashMap<>(own);
         for (int i = 0; i < fences.size(); i++) {
-            values.put(":fence" + i, token(fences.get(i)));
+            values.put(":" + stem + i, token(fences.get(i)));
         }
         return values;
     }
@@ -175,12 +256,44 @@ public final class DynamoFence implements ExecutionInterceptor {
                 && refused.hasItem()) {
             for (Fence fence : fences) {
                 AttributeValue newest = refused.item().get(attribute(fence));
-                if (newest != null && Long.parseLong(newest.n()) > fence.token().value()) {
+                if (newest == null) {
+                    continue;
+                }
+                if (newest.n() == null || !TOKEN.matcher(newest.n()).matches()) {
+                    return refused.toBuilder()
+                            .message("refused: the attribute '" + attribute(fence)
+                                    + "' of the item is not a token, so it" + " cannot guard " + fence
+                                    + ". Remove the attribute")
+                            .build();
+                }
+                if (Long.parseLong(newest.n()) > fence.token().value()) {
                     return outdated(refused, fence, new FencingToken(Long.parseLong(newest.n())), context.request());
                 }
             }
         }
+        if (fences != null
+                && context.exception() instanceof DynamoDbException invalid
+                && isCausedByFence(invalid, context.request())) {
+            return invalid.toBuilder()
+                    .message("refused: DynamoDB does not accept the write under " + fences.get(0)
+                            + ", which adds a condition and the attribute '" + attribute(fences.get(0))
+                            + "'. Leave room for them, and do not write this attribute. DynamoDB says: "
+                            + invalid.awsErrorDetails().errorMessage())
+                    .build();
+        }
         return context.exception();
+    }
+
+    private static boolean isCausedByFence(DynamoDbException failed, SdkRequest request) {
+        AwsErrorDetails details = failed.awsErrorDetails();
+        return (request instanceof PutItemRequest
+                        || request instanceof UpdateItemRequest
+                        || request instanceof DeleteItemRequest)
+                && details != null
+                && "ValidationException".equals(details.errorCode())
+                && CAUSED_BY_FENCE
+                        .matcher(String.valueOf(details.errorMessage()))
+                        .find();
     }
 
     private static Throwable outdated(
