@@ -1,6 +1,7 @@
 package io.claviger.fence;
 
 import io.claviger.FencingToken;
+import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -8,161 +9,282 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLNonTransientException;
 import java.sql.SQLSyntaxErrorException;
+import java.sql.Statement;
+import java.util.Optional;
 import java.util.Set;
 
 /** The table {@code claviger_fence}, which has the greatest token of each name. */
 final class FenceTable {
+    static final String NAME = "claviger_fence";
+
     private static final Set<String> NO_SUCH_TABLE = Set.of("42P01", "42S02");
 
     /** SQL states of a write in a read-only transaction. The second one is from the driver of MySQL. */
     private static final Set<String> READ_ONLY_TRANSACTION = Set.of("25006", "S1009");
 
+    /** The error of MariaDB and MySQL for a write on a server with {@code read_only}. */
+    private static final int READ_ONLY_SERVER = 1290;
+
+    private static final SecureRandom KEYS = new SecureRandom();
+
+    /**
+     * Identifies a locked row, so that a later statement can find out whether it is still locked.
+     *
+     * @param id on PostgreSQL, the key of an advisory lock that begins and ends with the lock of the row. On MariaDB
+     *     and MySQL, the id of the connection
+     * @param table on MariaDB and MySQL with its database, since the connection may switch to another one
+     */
+    record RowLock(long id, String table) {}
+
     private FenceTable() {}
+
+    /**
+     * Whether the database is PostgreSQL, and not MariaDB or MySQL.
+     *
+     * @throws SQLFeatureNotSupportedException if it is none of them
+     */
+    static boolean isPostgres(Connection connection) throws SQLException {
+        String product = connection.getMetaData().getDatabaseProductName();
+        if (!product.equals("PostgreSQL") && !product.equals("MariaDB") && !product.equals("MySQL")) {
+            throw new SQLFeatureNotSupportedException(
+                    "a fenced data source works with PostgreSQL, MariaDB and MySQL, but this is " + product);
+        }
+        return product.equals("PostgreSQL");
+    }
+
+    static SQLException needsTransaction(Fence fence) {
+        return new SQLNonTransientException("refused: a statement under " + fence
+                + " needs a transaction. Call setAutoCommit(false) first, or use @Transactional");
+    }
 
     /**
      * Writes a token, unless the table has a greater one. Locks the row until the end of the transaction.
      *
      * @param timeoutSeconds how long to wait for the transaction of another holder; 0 for no limit
-     * @param started whether the transaction has run a statement
-     * @return false if the transaction is read-only. Then the token is written, but the row is not locked
+     * @param started whether the transaction may have run a statement. If not, this may roll it back
+     * @return empty if the transaction is read-only. Then the token is only compared
      * @throws StaleTokenException if the table has a greater token
      */
-    static boolean claim(Connection connection, Fence fence, int timeoutSeconds, boolean started) throws SQLException {
-        if (connection.getAutoCommit()) {
-            throw new SQLNonTransientException("refused: a statement under " + fence
-                    + " needs a transaction. Call setAutoCommit(false) first, or use @Transactional");
-        }
-        String product = connection.getMetaData().getDatabaseProductName();
-        boolean postgres = product.equals("PostgreSQL");
-        if (!postgres && !product.equals("MariaDB") && !product.equals("MySQL")) {
-            throw new SQLFeatureNotSupportedException(
-                    "a fenced data source works with PostgreSQL, MariaDB and MySQL, but this is " + product);
-        }
-        try {
-            // Only this driver ensures that such a transaction writes nothing. The others let the server decide.
-            if (!(postgres && connection.isReadOnly())) {
-                try {
-                    write(connection, fence, timeoutSeconds, postgres);
-                    return true;
-                } catch (SQLException failed) {
-                    if (postgres || !isReadOnlyTransaction(failed)) {
-                        throw failed;
-                    }
+    static Optional<RowLock> claim(Connection connection, Fence fence, int timeoutSeconds, boolean started)
+            throws SQLException {
+        boolean postgres = isPostgres(connection);
+        // On PostgreSQL, a refused write would abort the transaction.
+        if (!(postgres && (started || connection.isReadOnly()) && isReadOnlyOnPostgres(connection))) {
+            try {
+                return Optional.of(write(connection, NAME, fence, timeoutSeconds));
+            } catch (SQLException failed) {
+                if (!isReadOnly(failed)) {
+                    throw failed;
+                }
+                if (postgres) {
+                    connection.rollback();
                 }
             }
-            writeBefore(connection, fence, timeoutSeconds, started, postgres);
-            return false;
-        } catch (SQLException failed) {
-            if (NO_SUCH_TABLE.contains(state(failed))) {
-                throw new SQLSyntaxErrorException(
-                        "the database has no table claviger_fence, which guards " + fence + ". Create it: "
-                                + definition(postgres),
-                        state(failed),
-                        failed);
+        }
+        compare(connection, fence);
+        return Optional.empty();
+    }
+
+    private static boolean isReadOnlyOnPostgres(Connection connection) throws SQLException {
+        try (Statement show = connection.createStatement();
+                ResultSet row = show.executeQuery("SHOW transaction_read_only")) {
+            return row.next() && row.getString(1).equals("on");
+        }
+    }
+
+    /**
+     * Writes a token in a transaction of its own. The connection must have no transaction with work in it.
+     *
+     * @return false if the database accepts no writes, such as a replica
+     * @throws StaleTokenException if the table has a greater token
+     */
+    static boolean commitToken(Connection connection, Fence fence, int timeoutSeconds) throws SQLException {
+        boolean readOnly = connection.isReadOnly();
+        try {
+            if (readOnly) {
+                boolean present = compare(connection, fence);
+                connection.rollback();
+                if (present) {
+                    return true;
+                }
+                connection.setReadOnly(false);
             }
-            if (isReadOnlyTransaction(failed)) {
-                throw new SQLNonTransientException(
-                        "the database accepts no writes, so it cannot guard " + fence
-                                + ". If this transaction only reads, call setReadOnly(true) first",
-                        state(failed),
-                        failed);
+            write(connection, NAME, fence, timeoutSeconds);
+            connection.commit();
+            return true;
+        } catch (SQLException failed) {
+            rollBackAfter(connection, failed);
+            if (isReadOnly(failed)) {
+                return false;
+            }
+            throw failed;
+        } finally {
+            if (readOnly && !connection.isClosed()) {
+                connection.setReadOnly(true);
+            }
+        }
+    }
+
+    /** Rolls back without hiding the failure that is the reason. */
+    static void rollBackAfter(Connection connection, SQLException reason) {
+        try {
+            connection.rollback();
+        } catch (SQLException failed) {
+            if (failed != reason) {
+                reason.addSuppressed(failed);
+            }
+        }
+    }
+
+    /**
+     * Reads the token without a lock, and returns whether it is that of the fence.
+     *
+     * @throws StaleTokenException if it is greater
+     */
+    static boolean compare(Connection connection, Fence fence) throws SQLException {
+        try (PreparedStatement read = connection.prepareStatement("SELECT token FROM " + NAME + " WHERE name = ?")) {
+            read.setString(1, fence.name());
+            try (ResultSet row = read.executeQuery()) {
+                return row.next() && check(fence, row);
+            }
+        } catch (SQLException failed) {
+            throw explained(failed, connection, fence);
+        }
+    }
+
+    /**
+     * Asks through any connection whether a lock exists. The answer of PostgreSQL is exact. MariaDB and MySQL only say
+     * whether the connection that took it is alive.
+     */
+    static boolean exists(Connection connection, RowLock lock) throws SQLException {
+        try (PreparedStatement read = connection.prepareStatement(
+                isPostgres(connection)
+                        ? "SELECT 1 FROM pg_catalog.pg_locks WHERE locktype = 'advisory' AND objsubid = 1"
+                                + " AND ((classid::bigint << 32) | objid::bigint) = ?"
+                        : "SELECT 1 FROM information_schema.processlist"
+                                + " WHERE id = ? AND id <> CONNECTION_ID() AND command <> 'Killed'")) {
+            read.setLong(1, lock.id());
+            try (ResultSet row = read.executeQuery()) {
+                return row.next();
+            }
+        }
+    }
+
+    /**
+     * Repeats a claim on MariaDB or MySQL. It costs one statement if the token is in place.
+     *
+     * @return false if the connection has gone on to a read-only transaction
+     * @throws StaleTokenException if the table has a greater token
+     */
+    static boolean claimAgain(Connection connection, RowLock lock, Fence fence, int timeoutSeconds)
+            throws SQLException {
+        try {
+            if (lockOnMySql(connection, lock.table(), fence, timeoutSeconds).isEmpty()) {
+                write(connection, lock.table(), fence, timeoutSeconds);
+            }
+            return true;
+        } catch (SQLException failed) {
+            if (isReadOnly(failed)) {
+                return false;
             }
             throw failed;
         }
     }
 
-    /**
-     * Writes a token in a transaction of its own, before a read-only one. Otherwise an earlier holder could still write
-     * after this one has read.
-     */
-    private static void writeBefore(
-            Connection connection, Fence fence, int timeoutSeconds, boolean started, boolean postgres)
+    private static RowLock write(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
-        try (PreparedStatement read =
-                connection.prepareStatement("SELECT token FROM claviger_fence WHERE name = ? AND token >= ?")) {
-            set(read, fence);
-            try (ResultSet row = read.executeQuery()) {
-                if (row.next()) {
-                    check(fence, row);
-                    return;
-                }
-            }
-        }
-        if (started) {
-            return; // A rollback would close the results that the caller is reading.
-        }
-        connection.rollback();
-        connection.setReadOnly(false);
         try {
-            write(connection, fence, timeoutSeconds, postgres);
-            connection.commit();
+            return isPostgres(connection)
+                    ? writeOnPostgres(connection, table, fence, timeoutSeconds)
+                    : writeOnMySql(connection, table, fence, timeoutSeconds);
         } catch (SQLException failed) {
-            connection.rollback();
-            // A replica accepts no writes at all. Its data may be outdated anyway.
-            if (!isReadOnlyTransaction(failed)) {
-                throw failed;
-            }
-        } finally {
-            connection.setReadOnly(true);
+            throw explained(failed, connection, fence);
         }
     }
 
-    private static void write(Connection connection, Fence fence, int timeoutSeconds, boolean postgres)
+    private static RowLock writeOnPostgres(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
-        if (postgres) {
-            try (PreparedStatement claim = connection.prepareStatement(
-                    "INSERT INTO claviger_fence AS f (name, token) VALUES (?, ?) ON CONFLICT (name)"
-                            + " DO UPDATE SET token = GREATEST(f.token, EXCLUDED.token) RETURNING token")) {
-                claim.setQueryTimeout(timeoutSeconds);
-                set(claim, fence);
-                try (ResultSet row = claim.executeQuery()) {
-                    row.next();
-                    check(fence, row);
-                }
-            }
-            return;
-        }
-        try (PreparedStatement claim = connection.prepareStatement("INSERT INTO claviger_fence (name, token)"
-                        + " VALUES (?, ?) ON DUPLICATE KEY UPDATE token = GREATEST(token, ?)");
-                // Without FOR UPDATE, this would read the state at the start of the transaction.
-                PreparedStatement read =
-                        connection.prepareStatement("SELECT token FROM claviger_fence WHERE name = ? FOR UPDATE")) {
+        long key = KEYS.nextLong() & Long.MAX_VALUE;
+        try (PreparedStatement claim = connection.prepareStatement("INSERT INTO " + table + " AS f (name, token)"
+                + " VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, EXCLUDED.token)"
+                + " RETURNING token, pg_advisory_xact_lock_shared(?)")) {
             claim.setQueryTimeout(timeoutSeconds);
-            set(claim, fence);
-            claim.setLong(3, fence.token().value());
-            claim.executeUpdate();
-            read.setString(1, fence.name());
-            try (ResultSet row = read.executeQuery()) {
+            claim.setString(1, fence.name());
+            claim.setLong(2, fence.token().value());
+            claim.setLong(3, key);
+            try (ResultSet row = claim.executeQuery()) {
                 row.next();
                 check(fence, row);
             }
         }
+        return new RowLock(key, table);
     }
 
-    private static void set(PreparedStatement statement, Fence fence) throws SQLException {
-        statement.setString(1, fence.name());
-        statement.setLong(2, fence.token().value());
+    private static RowLock writeOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
+            throws SQLException {
+        try (PreparedStatement claim = connection.prepareStatement("INSERT INTO " + table + " (name, token)"
+                + " VALUES (?, ?) ON DUPLICATE KEY UPDATE token = GREATEST(token, ?)")) {
+            claim.setQueryTimeout(timeoutSeconds);
+            claim.setString(1, fence.name());
+            claim.setLong(2, fence.token().value());
+            claim.setLong(3, fence.token().value());
+            claim.executeUpdate();
+        }
+        return lockOnMySql(connection, table, fence, timeoutSeconds)
+                .orElseThrow(() -> new SQLNonTransientException("the table " + NAME + " has not kept the row of "
+                        + fence + ". Use a shorter name, or widen the column name"));
     }
 
-    private static void check(Fence fence, ResultSet row) throws SQLException {
-        FencingToken newest = new FencingToken(row.getLong(1));
-        if (newest.isNewerThan(fence.token())) {
-            throw new StaleTokenException(fence, newest);
+    /** Locks the row; empty if it lacks the token. */
+    private static Optional<RowLock> lockOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
+            throws SQLException {
+        // Without FOR UPDATE, this would read the state at the start of the transaction.
+        try (PreparedStatement read = connection.prepareStatement("SELECT token, @@autocommit, CONNECTION_ID(),"
+                + " DATABASE() FROM " + table + " WHERE name = ? FOR UPDATE")) {
+            read.setQueryTimeout(timeoutSeconds);
+            read.setString(1, fence.name());
+            try (ResultSet row = read.executeQuery()) {
+                if (!row.next() || !check(fence, row)) {
+                    return Optional.empty();
+                }
+                // The driver of MySQL does not notice SET autocommit.
+                if (row.getBoolean(2)) {
+                    throw needsTransaction(fence);
+                }
+                String database = String.valueOf(row.getString(4)).replace("`", "``");
+                return Optional.of(new RowLock(row.getLong(3), "`" + database + "`." + NAME));
+            }
         }
     }
 
-    private static boolean isReadOnlyTransaction(SQLException failed) {
-        return READ_ONLY_TRANSACTION.contains(state(failed));
+    /** Returns whether the row has the token of the fence, and not a smaller one. */
+    private static boolean check(Fence fence, ResultSet row) throws SQLException {
+        long newest = row.getLong(1);
+        if (newest > fence.token().value()) {
+            throw new StaleTokenException(fence, new FencingToken(newest));
+        }
+        return newest == fence.token().value();
+    }
+
+    private static SQLException explained(SQLException failed, Connection connection, Fence fence) throws SQLException {
+        if (!NO_SUCH_TABLE.contains(state(failed))) {
+            return failed;
+        }
+        // Names are compared byte by byte. On MySQL and MariaDB, text would ignore case and trailing blanks.
+        return new SQLSyntaxErrorException(
+                "the database has no table " + NAME + ", which guards " + fence + ". Create it: CREATE TABLE " + NAME
+                        + " (name " + (isPostgres(connection) ? "text" : "varbinary(700)")
+                        + " PRIMARY KEY, token bigint NOT NULL)",
+                state(failed),
+                failed);
+    }
+
+    private static boolean isReadOnly(SQLException failed) {
+        return READ_ONLY_TRANSACTION.contains(state(failed)) || failed.getErrorCode() == READ_ONLY_SERVER;
     }
 
     /** Returns the SQL state. MySQL has none for an exceeded time limit. */
     private static String state(SQLException failed) {
         return String.valueOf(failed.getSQLState());
-    }
-
-    /** Names are compared byte by byte. On MySQL and MariaDB, text would ignore case and trailing blanks. */
-    private static String definition(boolean postgres) {
-        return "CREATE TABLE claviger_fence (name " + (postgres ? "text" : "varbinary(700)")
-                + " PRIMARY KEY, token bigint NOT NULL)";
     }
 }

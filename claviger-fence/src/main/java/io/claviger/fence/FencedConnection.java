@@ -1,149 +1,253 @@
 package io.claviger.fence;
 
+import java.lang.System.Logger.Level;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.Collection;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Claims the current fences before a statement runs, once in each transaction.
- *
- * <p><b>Transactions inside others.</b> A thread may need a second connection while its first one has an open
- * transaction, for example for Spring's {@code REQUIRES_NEW}. If both claimed the same fence, the second one would wait
- * for the first one forever. So the second one relies on the claim of the first one. It claims only if the first one has
- * ended before it.
- */
+/** Tells a {@link FencedTransaction} about the calls to a connection, and to its statements and result sets. */
 final class FencedConnection implements InvocationHandler {
-    /** Matches SQL that cannot end the transaction. After any other text, such as COMMIT, the next statement claims again. */
-    private static final Pattern KEEPS_TRANSACTION =
-            Pattern.compile("(?i)\\s*(SELECT|INSERT|UPDATE|DELETE|MERGE|REPLACE|VALUES|WITH)\\b[^;]*");
+    private static final System.Logger LOG = System.getLogger(FencedDataSource.class.getName());
+    private static final Set<String> ROW_CHANGES = Set.of("insertRow", "updateRow", "deleteRow");
+
+    /** Opens another connection like this one. */
+    interface Opener {
+        Connection open() throws Throwable;
+    }
 
     private final Connection connection;
+    private final FencedTransaction transaction;
+    private final Opener opener;
 
-    /** For each fence, the connection of this data source whose open transaction has claimed it. */
-    private final Map<Fence, FencedConnection> owners;
-
-    /** The fences that the next statement need not claim. */
-    private final Set<Fence> claimed = new HashSet<>();
-
-    /** The fences that another connection of this thread has claimed for this one. */
-    private final Set<Fence> borrowed = new HashSet<>();
-
-    /** The thread that made the claims of the open transaction. */
-    private volatile @Nullable Thread thread;
-
-    /** Whether the transaction has run a statement. */
-    private boolean started;
-
-    private FencedConnection(Connection connection, Map<Fence, FencedConnection> owners) {
+    private FencedConnection(Connection connection, Claims claims, Opener opener) {
         this.connection = connection;
-        this.owners = owners;
+        this.transaction = new FencedTransaction(connection, claims);
+        this.opener = opener;
     }
 
     /**
      * Returns a wrapper that claims fences.
      *
-     * @param owners a thread-safe map, shared by all connections of a data source
+     * @param claims shared by all connections of a data source
      */
-    static Connection over(Connection connection, Map<Fence, FencedConnection> owners) {
-        return PassOn.proxy(Connection.class, new FencedConnection(connection, owners));
+    static Connection over(Connection connection, Claims claims, Opener opener) {
+        return PassOn.proxy(Connection.class, new FencedConnection(connection, claims, opener));
     }
 
     @Override
     public @Nullable Object invoke(Object self, Method method, Object @Nullable [] arguments) throws Throwable {
         Object first = arguments == null ? null : arguments[0];
         switch (method.getName()) {
-            case "commit" -> beforeCommit();
-            case "setAutoCommit" -> {
-                // In a transaction, this commits.
-                if (Boolean.TRUE.equals(first)) {
-                    beforeCommit();
-                }
+            case "commit" -> {
+                transaction.addUnseenWork();
+                commit(method, arguments);
+                commitOwedTokens();
             }
+            case "setAutoCommit" -> setAutoCommit(method, arguments, Boolean.TRUE.equals(first));
             case "rollback" -> {
+                call(connection, method, arguments);
                 if (first == null) {
-                    ended();
+                    transaction.ended(true);
+                    commitOwedTokens();
                 } else {
-                    // A rollback to a savepoint may undo a claim. Claiming twice does no harm.
-                    claimed.clear();
+                    transaction.rolledBackTo(first);
                 }
             }
-            case "close", "abort" -> ended();
-            // A read-only transaction has claimed nothing.
-            case "setReadOnly" -> claimed.clear();
-            case "setSavepoint" -> started = true;
-            default -> {}
+            case "setSavepoint" -> {
+                if (!connection.getAutoCommit()) {
+                    transaction.beforePassive(Fence.current(), 0);
+                }
+                Object savepoint = Objects.requireNonNull(call(connection, method, arguments));
+                transaction.savepointSet(savepoint);
+                return savepoint;
+            }
+            case "releaseSavepoint" -> {
+                call(connection, method, arguments);
+                transaction.savepointReleased(Objects.requireNonNull(first));
+            }
+            case "close", "abort" -> close(method, arguments);
+            case "setReadOnly" -> {
+                // A read-only transaction has claimed nothing.
+                transaction.doubt();
+                call(connection, method, arguments);
+            }
+            default -> {
+                Object result = call(
+                        connection,
+                        method,
+                        method.getName().startsWith("prepare") ? lockingFenceTable(arguments) : arguments);
+                return wrapped(result, method, self, null, first instanceof String sql ? sql : "");
+            }
         }
-        Object result = PassOn.call(connection, method, arguments);
-        return result instanceof Statement statement
-                ? fenced(method.getReturnType().asSubclass(Statement.class), statement, self, first)
-                : result;
+        return null;
     }
 
-    private void beforeCommit() throws SQLException {
-        claim(List.copyOf(borrowed), 0);
-        ended();
+    private void commit(Method method, Object @Nullable [] arguments) throws Throwable {
+        transaction.confirm(0);
+        boolean done = false;
+        try {
+            call(connection, method, arguments);
+            done = true;
+        } finally {
+            transaction.ended(done);
+        }
     }
 
-    private void ended() {
-        owners.values().removeIf(owner -> owner == this);
-        claimed.clear();
-        borrowed.clear();
-        started = false;
+    private void setAutoCommit(Method method, Object @Nullable [] arguments, boolean on) throws Throwable {
+        boolean before = connection.getAutoCommit();
+        if (on && !before) {
+            commit(method, arguments);
+            return;
+        }
+        call(connection, method, arguments);
+        if (before && !on) {
+            transaction.began();
+        }
     }
 
-    /** Returns a wrapper for a statement. Its SQL is known now if it is a prepared one. */
-    private <S extends Statement> Statement fenced(
-            Class<S> type, Statement statement, Object self, @Nullable Object prepared) {
-        return PassOn.proxy(type, (wrapper, method, arguments) -> {
-            if (method.getName().equals("getConnection")) {
-                return self;
+    private void commitOwedTokens() {
+        try {
+            transaction.commitOwedTokens(connection);
+        } catch (SQLException failed) {
+            LOG.log(Level.DEBUG, "cannot commit a fencing token; retrying when the connection is closed", failed);
+        }
+    }
+
+    private void close(Method method, Object @Nullable [] arguments) throws Throwable {
+        transaction.ended(false);
+        try {
+            call(connection, method, arguments);
+        } finally {
+            if (transaction.owesTokens()) {
+                commitOwedTokensElsewhere();
             }
-            if (!method.getName().startsWith("execute")) {
-                return PassOn.call(statement, method, arguments);
+        }
+    }
+
+    private void commitOwedTokensElsewhere() throws Throwable {
+        try (Connection other = opener.open()) {
+            boolean autoCommit = other.getAutoCommit();
+            other.setAutoCommit(false);
+            transaction.commitOwedTokens(other);
+            other.setAutoCommit(autoCommit);
+        } catch (SQLException failed) {
+            LOG.log(
+                    Level.WARNING,
+                    "cannot commit the fencing token of an inner transaction. An earlier holder can overwrite its work"
+                            + " until the next transaction under this lock commits",
+                    failed);
+        }
+    }
+
+    /** Calls an object of the driver. Any error may have ended the transaction, such as a deadlock or a timeout. */
+    private @Nullable Object call(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
+        try {
+            Object result = PassOn.call(target, method, arguments);
+            if (method.getName().equals("unwrap")) {
+                transaction.unwrapped();
             }
-            // Here and not when it is prepared: a prepared statement may run in many transactions.
-            claim(Fence.current(), statement.getQueryTimeout());
-            started = true;
-            Object sql = arguments == null ? prepared : arguments[0];
-            boolean sameTransaction = false;
-            try {
-                Object result = PassOn.call(statement, method, arguments);
-                sameTransaction = sql instanceof String text
-                        && KEEPS_TRANSACTION.matcher(text).matches();
-                return result;
-            } finally {
-                // After an error too: a deadlock, for example, ends the transaction on MariaDB and MySQL.
-                if (!sameTransaction) {
-                    claimed.clear();
-                }
+            return result;
+        } catch (SQLException | RuntimeException failed) {
+            transaction.doubt();
+            throw failed;
+        }
+    }
+
+    /**
+     * Wraps a result that can run SQL, or leads back to the connection.
+     *
+     * @param self the wrapper of the connection
+     * @param statement the wrapper of the statement that the result belongs to, if there is one
+     * @param prepared the SQL of a prepared statement
+     */
+    private @Nullable Object wrapped(
+            @Nullable Object result, Method method, Object self, @Nullable Object statement, String prepared) {
+        Class<?> type = method.getReturnType();
+        if (result == null || !type.isInterface()) {
+            return result;
+        }
+        if (type == Connection.class) {
+            return self;
+        }
+        if (Statement.class.isAssignableFrom(type)) {
+            return statement != null ? statement : fenced(type, (Statement) result, self, prepared);
+        }
+        if (type != ResultSet.class && type != DatabaseMetaData.class) {
+            return result;
+        }
+        return PassOn.proxy(type, (wrapper, called, arguments) -> {
+            if (ROW_CHANGES.contains(called.getName())) {
+                transaction.beforeStatement(SqlText.ROW_CHANGE, Fence.current(), 0);
+                transaction.started();
             }
+            return wrapped(call(result, called, arguments), called, self, statement, "");
         });
     }
 
-    private void claim(Collection<Fence> fences, int timeoutSeconds) throws SQLException {
-        for (Fence fence : fences) {
-            if (claimed.contains(fence)) {
-                continue;
+    private Object fenced(Class<?> type, Statement statement, Object self, String prepared) {
+        List<String> batch = new ArrayList<>();
+        return PassOn.proxy(type, (wrapper, method, given) -> {
+            String name = method.getName();
+            boolean executes = name.startsWith("execute");
+            Object[] arguments = executes || name.equals("addBatch") ? lockingFenceTable(given) : given;
+            String sql = arguments != null && arguments[0] instanceof String text ? text : prepared;
+            if (!executes) {
+                Object result = call(statement, method, arguments);
+                if (name.equals("addBatch") && arguments != null) {
+                    batch.add(sql);
+                } else if (name.equals("clearBatch")) {
+                    batch.clear();
+                }
+                return wrapped(result, method, self, wrapper, "");
             }
-            FencedConnection owner = owners.get(fence);
-            if (owner != null && owner != this && owner.thread == Thread.currentThread()) {
-                borrowed.add(fence);
-                continue;
+            boolean isBatch = name.endsWith("Batch");
+            List<String> texts = new ArrayList<>(isBatch ? batch : List.of());
+            texts.add(sql);
+            // Here and not when it is prepared: a prepared statement may run in many transactions.
+            SqlText text = before(texts, statement);
+            if (isBatch) {
+                batch.clear();
             }
-            if (FenceTable.claim(connection, fence, timeoutSeconds, started)) {
-                thread = Thread.currentThread();
-                owners.put(fence, this);
+            Object result = call(statement, method, arguments);
+            if (text != null) {
+                transaction.afterStatement(text);
             }
-            claimed.add(fence);
+            return wrapped(result, method, self, wrapper, "");
+        });
+    }
+
+    /** Guards the SQL that is about to run, and returns it; null if no lock concerns it. */
+    private @Nullable SqlText before(List<String> texts, Statement statement) throws SQLException {
+        List<Fence> fences = Fence.current();
+        SqlText text = null;
+        if (!transaction.isUnguarded(fences)) {
+            text = SqlText.of(texts, FenceTable.isPostgres(connection));
+            transaction.beforeStatement(text, fences, statement.getQueryTimeout());
         }
+        transaction.started();
+        return text;
+    }
+
+    /** After {@code LOCK TABLES}, MariaDB and MySQL refuse all other tables, so the fence table must be among them. */
+    private Object @Nullable [] lockingFenceTable(Object @Nullable [] arguments) throws SQLException {
+        if (arguments == null || !(arguments[0] instanceof String sql)) {
+            return arguments;
+        }
+        String locking = SqlText.alsoLocking(sql, FenceTable.NAME);
+        if (locking.equals(sql) || Fence.current().isEmpty() || FenceTable.isPostgres(connection)) {
+            return arguments;
+        }
+        Object[] changed = arguments.clone();
+        changed[0] = locking;
+        return changed;
     }
 }

@@ -1,8 +1,7 @@
 package io.claviger.fence;
 
 import java.sql.Connection;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Objects;
 import javax.sql.DataSource;
 
 /**
@@ -16,7 +15,7 @@ import javax.sql.DataSource;
  * <p>Before the first statement of each transaction under a lock, the data source writes the fencing token to the table
  * {@code claviger_fence}. If the table has a greater token for that lock, the statement fails with a
  * {@link StaleTokenException}. The row stays locked until the transaction ends, so the transactions of two holders never
- * overlap.
+ * overlap. If the database drops that lock earlier and a later holder works, the next statement or the commit fails.
  *
  * <p><b>Which locks:</b> those of {@link Fence#current()}. Without a lock, nothing is added.
  *
@@ -24,9 +23,9 @@ import javax.sql.DataSource;
  *
  * <p><b>Auto-commit:</b> under a lock, such statements are refused.
  *
- * <p><b>Limits.</b> Calls to an unwrapped connection of the driver bypass the guard. So do statements that follow a
- * {@code COMMIT} in the same batch, procedure or text, and rows that are updated through a result set after the commit.
- * With JTA, take a connection for each transaction, and do not start a second transaction inside the first one.
+ * <p><b>Limits.</b> A commit through an unwrapped connection of the driver bypasses the guard. A batch, procedure or text
+ * that commits several times is checked only before it starts. With JTA, take a connection for each transaction, and do
+ * not start a second transaction inside the first one.
  */
 public final class FencedDataSource {
     private FencedDataSource() {}
@@ -36,10 +35,13 @@ public final class FencedDataSource {
      * data source below it.
      */
     public static DataSource over(DataSource source) {
-        Map<Fence, FencedConnection> owners = new ConcurrentHashMap<>();
+        Claims claims = new Claims();
         return PassOn.proxy(DataSource.class, (self, method, arguments) -> {
             Object result = PassOn.call(source, method, arguments);
-            return result instanceof Connection connection ? FencedConnection.over(connection, owners) : result;
+            return result instanceof Connection connection
+                    ? FencedConnection.over(connection, claims, () ->
+                            (Connection) Objects.requireNonNull(PassOn.call(source, method, arguments)))
+                    : result;
         });
     }
 }

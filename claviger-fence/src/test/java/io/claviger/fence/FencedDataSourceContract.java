@@ -37,7 +37,7 @@ import org.junit.jupiter.api.TestInstance;
 abstract class FencedDataSourceContract {
     private static final Pattern DEFINITION = Pattern.compile("CREATE TABLE.*");
 
-    private final LockClient client = LockClient.connect("local:");
+    LockClient client = LockClient.connect("local:");
     private Database database;
     private HikariDataSource pool;
     DataSource plain;
@@ -82,6 +82,10 @@ abstract class FencedDataSourceContract {
 
     @BeforeEach
     final void reset() throws SQLException {
+        // A test that fails must leave no lock for the next one.
+        client.close();
+        client = LockClient.connect("local:");
+        execute(plain, "DELETE FROM account WHERE id <> 1");
         execute(plain, "DELETE FROM claviger_fence");
         execute(plain, "UPDATE account SET balance = " + PausedHolder.START);
     }
@@ -91,7 +95,7 @@ abstract class FencedDataSourceContract {
         assertThat(CurrentLeases.get()).isEmpty();
     }
 
-    private interface Work {
+    interface Work {
         void run() throws SQLException;
     }
 
@@ -103,18 +107,18 @@ abstract class FencedDataSourceContract {
         client.runLocked(name, lease -> work.run());
     }
 
-    private static void execute(DataSource source, String sql) throws SQLException {
+    static void execute(DataSource source, String sql) throws SQLException {
         try (Connection connection = source.getConnection();
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
     }
 
-    private void set(int balance) throws SQLException {
+    final void set(int balance) throws SQLException {
         on(fenced).write(balance);
     }
 
-    private int balance() throws SQLException {
+    final int balance() throws SQLException {
         try (Connection connection = plain.getConnection()) {
             return Database.balance(connection);
         }
@@ -320,14 +324,14 @@ abstract class FencedDataSourceContract {
         assertThat(balance()).isEqualTo(10);
     }
 
-    private Connection begin() throws SQLException {
+    final Connection begin() throws SQLException {
         Connection connection = fenced.getConnection();
         connection.setAutoCommit(false);
         return connection;
     }
 
     /** Returns the lease of the next holder, as after a loss that the old one has not noticed. */
-    private Lease next(Lease old) {
+    final Lease next(Lease old) {
         old.close();
         return client.lock(old.name()).tryAcquire().orElseThrow();
     }

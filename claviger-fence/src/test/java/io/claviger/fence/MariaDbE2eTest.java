@@ -2,7 +2,7 @@ package io.claviger.fence;
 
 import javax.sql.DataSource;
 
-class MariaDbE2eTest extends FencedDataSourceContract {
+class MariaDbE2eTest extends MySqlFamilyContract {
     @Override
     Database start() {
         return new Database("mariadb");
@@ -11,5 +11,15 @@ class MariaDbE2eTest extends FencedDataSourceContract {
     @Override
     DataSource readOnly() {
         return FencedDataSource.over(database().source("&assureReadOnly=true"));
+    }
+
+    @Override
+    String reconnecting() {
+        return "&transactionReplay=true";
+    }
+
+    @Override
+    int streaming() {
+        return 1;
     }
 }

@@ -1,0 +1,65 @@
+package io.claviger.fence;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The open claims and the committed tokens of all connections of a fenced data source. Thread-safe. */
+final class Claims {
+    /** A forgotten token is committed once more, which does no harm. */
+    private static final int MAX_COMMITTED = 1_024;
+
+    /**
+     * A row of the fence table that an open transaction has locked. The database may have dropped the lock since.
+     *
+     * @param database distinguishes the databases behind a data source that routes
+     */
+    record Claim(String database, Fence fence, FenceTable.RowLock lock, FencedTransaction owner, Thread thread) {}
+
+    private record Token(String database, Fence fence) {}
+
+    private final Set<Claim> open = ConcurrentHashMap.newKeySet();
+    private final Set<Token> committed = new LinkedHashSet<>();
+
+    void add(Claim claim) {
+        open.add(claim);
+    }
+
+    boolean isOpen(Claim claim) {
+        return open.contains(claim);
+    }
+
+    void remove(Claim claim) {
+        open.remove(claim);
+    }
+
+    void removeAll(FencedTransaction owner) {
+        open.removeIf(claim -> claim.owner() == owner);
+    }
+
+    /**
+     * Returns the claims of a lock that a transaction must not wait for: its own, and those of the current thread.
+     * Another transaction with an older token is an earlier holder, even in this thread.
+     */
+    List<Claim> near(FencedTransaction transaction, String database, Fence fence) {
+        return open.stream()
+                .filter(claim -> claim.fence().name().equals(fence.name()))
+                .filter(claim -> claim.owner() == transaction
+                        || (claim.thread() == Thread.currentThread()
+                                && claim.database().equals(database)
+                                && !fence.token().isNewerThan(claim.fence().token())))
+                .toList();
+    }
+
+    synchronized boolean isCommitted(String database, Fence fence) {
+        return committed.contains(new Token(database, fence));
+    }
+
+    synchronized void committed(String database, Fence fence) {
+        committed.add(new Token(database, fence));
+        if (committed.size() > MAX_COMMITTED) {
+            committed.remove(committed.iterator().next());
+        }
+    }
+}

@@ -1,0 +1,215 @@
+package io.claviger.fence;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The effects that the SQL of one call can have on a transaction, judged by the first words of its statements.
+ *
+ * <p>The meaning of quotes depends on settings of the session, so they are not parsed: every semicolon counts as the
+ * start of a statement. A semicolon in a literal can therefore cause a needless check, but cannot hide a commit.
+ */
+final class SqlText {
+    /** Stands for a change of a row through its result set. */
+    static final SqlText ROW_CHANGE = new SqlText(List.of(new Part(Kind.WORK, "")), false);
+
+    private static final Pattern WORD = Pattern.compile("[A-Za-z]*");
+    private static final Pattern LOCK_TABLES = Pattern.compile("(?i)LOCK\\s+TABLES?\\b");
+    private static final Pattern TO = word("TO");
+    private static final Pattern END = word("END");
+    private static final Pattern TRANSACTION = word("TRANSACTION");
+    private static final Pattern CHARACTERISTICS =
+            word("TRANSACTION|(TRANSACTION|TX)_(ISOLATION|READ_ONLY|DEFERRABLE)");
+    private static final Pattern MORE_THAN_A_SETTING =
+            Pattern.compile("(?i)\\(|/\\*M?!|\\b(AUTOCOMMIT|PASSWORD|STATEMENT|ROLE|FOR)\\b");
+    private static final Pattern ONLY_BEGIN = Pattern.compile("(?i)BEGIN(\\s+WORK)?\\s*");
+    private static final Pattern ONLY_END = Pattern.compile("(?i)(COMMIT|ROLLBACK)\\s*");
+    private static final Pattern ONE_VARIABLE = Pattern.compile("(?i)SELECT\\s+@@[\\w.]+\\s*");
+
+    private enum Kind {
+        /** Neither reads nor writes data, and keeps the transaction. */
+        PASSIVE,
+        /** Sets up the transaction. The database refuses it after a claim. */
+        SETUP,
+        WORK,
+        /** Works, and may end the transaction: DDL and procedures on MariaDB and MySQL. */
+        WORK_AND_COMMIT,
+        COMMIT,
+        ROLLBACK,
+        ROLLBACK_TO_SAVEPOINT;
+
+        boolean works() {
+            return this == WORK || this == WORK_AND_COMMIT;
+        }
+    }
+
+    private record Part(Kind kind, String sql) {}
+
+    private final List<Part> parts;
+    private final boolean hasLineComment;
+
+    private SqlText(List<Part> parts, boolean hasLineComment) {
+        this.parts = parts;
+        this.hasLineComment = hasLineComment;
+    }
+
+    /** Reads the text of a statement, or the texts of a batch. */
+    static SqlText of(List<String> texts, boolean postgres) {
+        List<Part> parts = new ArrayList<>();
+        for (String text : texts) {
+            int from = afterComments(text, 0, postgres);
+            while (from < text.length()) {
+                int start = afterComments(text, from, postgres);
+                String sql = text.substring(start, nextSemicolon(text, start));
+                if (!sql.isEmpty()) {
+                    parts.add(new Part(postgres ? onPostgres(sql) : onMySql(sql), sql));
+                }
+                from = nextSemicolon(text, from) + 1;
+            }
+        }
+        return new SqlText(parts, texts.stream().anyMatch(text -> text.contains("--") || text.contains("#")));
+    }
+
+    /** Adds a table to {@code LOCK TABLES} of MariaDB and MySQL. Returns any other text unchanged. */
+    static String alsoLocking(String text, String table) {
+        Matcher lock = LOCK_TABLES.matcher(text).region(afterComments(text, 0, false), text.length());
+        return lock.lookingAt() && !text.contains(table)
+                ? text.substring(0, lock.end()) + " " + table + " WRITE," + text.substring(lock.end())
+                : text;
+    }
+
+    /** Whether it may read or write data. */
+    boolean works() {
+        return parts.stream().anyMatch(part -> part.kind.works());
+    }
+
+    boolean mayCommit() {
+        // PostgreSQL runs the statements behind a ROLLBACK in auto-commit mode.
+        return has(Kind.COMMIT)
+                || has(Kind.WORK_AND_COMMIT)
+                || parts.stream().dropWhile(part -> part.kind != Kind.ROLLBACK).anyMatch(part -> part.kind.works());
+    }
+
+    boolean mayDropClaims() {
+        return mayCommit() || has(Kind.ROLLBACK) || has(Kind.ROLLBACK_TO_SAVEPOINT);
+    }
+
+    /** Whether its last statement is certain to end the transaction. */
+    boolean ends() {
+        if (parts.size() <= 1) {
+            return has(Kind.COMMIT) || has(Kind.ROLLBACK);
+        }
+        // A literal or a block comment would have to be closed after these words, but a line comment would not.
+        return !hasLineComment
+                && ONLY_END.matcher(parts.get(parts.size() - 1).sql).matches();
+    }
+
+    /** Whether the database would refuse it after a claim. */
+    boolean mustComeFirst() {
+        return parts.stream().takeWhile(part -> !part.kind.works()).anyMatch(part -> part.kind == Kind.SETUP);
+    }
+
+    /** Returns the statements before the first work that set up or end a transaction. They can be run twice. */
+    List<String> opening() {
+        return parts.stream()
+                .takeWhile(part -> !part.kind.works())
+                .filter(part -> part.kind != Kind.PASSIVE)
+                .map(Part::sql)
+                .toList();
+    }
+
+    private boolean has(Kind kind) {
+        return parts.stream().anyMatch(part -> part.kind == kind);
+    }
+
+    /** In a transaction of PostgreSQL, neither DDL nor a procedure can commit. */
+    private static Kind onPostgres(String sql) {
+        return switch (firstWord(sql)) {
+            case "BEGIN", "START" -> Kind.SETUP;
+            case "SET" -> setting(sql);
+            case "RESET", "SHOW", "SAVEPOINT", "RELEASE", "LOCK", "LISTEN", "UNLISTEN" -> Kind.PASSIVE;
+            case "COMMIT", "END" -> Kind.COMMIT;
+            case "PREPARE" -> TRANSACTION.matcher(sql).find() ? Kind.WORK_AND_COMMIT : Kind.WORK;
+            case "ROLLBACK", "ABORT" -> rollback(sql);
+            default -> Kind.WORK;
+        };
+    }
+
+    /** On MariaDB and MySQL, many statements commit implicitly, so an unknown one is assumed to. */
+    private static Kind onMySql(String sql) {
+        return switch (firstWord(sql)) {
+            case "SELECT" -> ONE_VARIABLE.matcher(sql).matches() ? Kind.PASSIVE : Kind.WORK;
+            case "INSERT", "UPDATE", "DELETE", "REPLACE", "VALUES", "WITH", "TABLE", "DO" -> Kind.WORK;
+            case "SET" -> MORE_THAN_A_SETTING.matcher(sql).find() ? Kind.WORK_AND_COMMIT : setting(sql);
+            case "SHOW", "GET", "USE", "SAVEPOINT", "RELEASE" -> Kind.PASSIVE;
+            case "COMMIT" -> Kind.COMMIT;
+            case "START" -> TRANSACTION.matcher(sql).find() ? Kind.COMMIT : Kind.WORK_AND_COMMIT;
+            case "BEGIN" -> ONLY_BEGIN.matcher(sql).matches() ? Kind.COMMIT : Kind.WORK_AND_COMMIT;
+            // After XA END, the transaction accepts no claim.
+            case "XA" -> END.matcher(sql).find() ? Kind.COMMIT : Kind.PASSIVE;
+            case "ROLLBACK" -> rollback(sql);
+            default -> sql.startsWith("(") ? Kind.WORK : Kind.WORK_AND_COMMIT;
+        };
+    }
+
+    private static Kind setting(String sql) {
+        return CHARACTERISTICS.matcher(sql).find() ? Kind.SETUP : Kind.PASSIVE;
+    }
+
+    private static Kind rollback(String sql) {
+        return TO.matcher(sql).find() ? Kind.ROLLBACK_TO_SAVEPOINT : Kind.ROLLBACK;
+    }
+
+    private static String firstWord(String sql) {
+        Matcher word = WORD.matcher(sql);
+        return word.lookingAt() ? word.group().toUpperCase(Locale.ROOT) : "";
+    }
+
+    private static Pattern word(String alternatives) {
+        return Pattern.compile("(?i)\\b(" + alternatives + ")\\b");
+    }
+
+    private static int nextSemicolon(String text, int from) {
+        int semicolon = text.indexOf(';', from);
+        return semicolon < 0 ? text.length() : semicolon;
+    }
+
+    /** Skips white space and comments, except the comments that MariaDB and MySQL execute. */
+    private static int afterComments(String text, int from, boolean postgres) {
+        int at = from;
+        while (at < text.length()) {
+            if (Character.isWhitespace(text.charAt(at))) {
+                at++;
+            } else if (text.startsWith("--", at) || (!postgres && text.charAt(at) == '#')) {
+                while (at < text.length() && text.charAt(at) != '\n' && !(postgres && text.charAt(at) == '\r')) {
+                    at++;
+                }
+            } else if (text.startsWith("/*", at)
+                    && (postgres || !(text.startsWith("/*!", at) || text.startsWith("/*M!", at)))) {
+                at = afterBlockComment(text, at, postgres);
+            } else {
+                break;
+            }
+        }
+        return at;
+    }
+
+    private static int afterBlockComment(String text, int start, boolean nests) {
+        int at = start + 2;
+        for (int depth = 1; depth > 0 && at < text.length(); ) {
+            if (text.startsWith("*/", at)) {
+                depth--;
+                at += 2;
+            } else if (nests && text.startsWith("/*", at)) {
+                depth++;
+                at += 2;
+            } else {
+                at++;
+            }
+        }
+        return at;
+    }
+}

@@ -1,0 +1,159 @@
+package io.claviger.fence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.CurrentLeases;
+import io.claviger.Lease;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+
+/** The cases that MariaDB and MySQL have in common. */
+abstract class MySqlFamilyContract extends DroppedClaimsContract {
+    /** Returns the options with which the driver replaces a lost connection by itself. */
+    abstract String reconnecting();
+
+    /** Returns the fetch size with which the driver streams a result. */
+    abstract int streaming();
+
+    @Override
+    final String severalStatements() {
+        return "&allowMultiQueries=true";
+    }
+
+    @Override
+    final void kill(Connection connection) throws SQLException {
+        kill(number(connection, "SELECT CONNECTION_ID()"));
+    }
+
+    private void kill(long session) throws SQLException {
+        execute(plain, "KILL " + session);
+        awaitZero("SELECT count(*) FROM information_schema.processlist WHERE id = " + session);
+    }
+
+    @Override
+    final Stream<Named<Use>> ownDrops() {
+        return Stream.of(
+                sql(READ, "DROP TABLE IF EXISTS absent"),
+                sql(READ, "!DROP TABLE absent"),
+                sql(READ, "START TRANSACTION"),
+                sql(READ, "# why\nBEGIN"),
+                sql(READ, "/*!50000 COMMIT */"),
+                sql(READ, "SET autocommit = 1; SET autocommit = 0"),
+                sql(READ, "PREPARE s FROM 'COMMIT'", "EXECUTE s"),
+                sql("DROP PROCEDURE IF EXISTS p", "CREATE PROCEDURE p() COMMIT", READ, "CALL p()"),
+                use("a deadlock", this::loseDeadlock));
+    }
+
+    /** The database rolls back the transaction that has written less, whichever of the two waits first. */
+    private void loseDeadlock(Connection victim) throws SQLException {
+        execute(plain, "CREATE TABLE IF NOT EXISTS ballast (id int PRIMARY KEY)");
+        try (Connection winner = begin(plain)) {
+            for (int i = 0; i < 30; i++) {
+                run(winner, "INSERT INTO ballast VALUES (" + i + ")");
+            }
+            run(victim, READ + " FOR UPDATE");
+            CompletableFuture<Void> waiting = CompletableFuture.runAsync(() -> {
+                try {
+                    run(winner, READ + " FOR UPDATE");
+                } catch (SQLException failed) {
+                    throw new CompletionException(failed);
+                }
+            });
+            run(victim, "!SELECT id FROM ballast WHERE id = 0 FOR UPDATE");
+            waiting.join();
+            winner.rollback();
+        }
+    }
+
+    @Override
+    final Stream<Named<Use>> ownValidUses() {
+        return Stream.of(
+                sql(
+                        "SELECT @@version",
+                        "SHOW WARNINGS",
+                        "SET @a = 1",
+                        "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
+                        WRITE),
+                sql("SET SESSION TRANSACTION READ ONLY", READ),
+                sql("SET sql_log_bin = 0", WRITE),
+                sql("LOCK TABLES account WRITE", WRITE, "COMMIT", READ, "UNLOCK TABLES"),
+                sql(WRITE, "USE mysql", "SELECT 1"),
+                sql("XA START 'x'", WRITE, "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'"),
+                sql("START TRANSACTION WITH CONSISTENT SNAPSHOT", WRITE),
+                use("ROW_COUNT", connection -> {
+                    run(connection, WRITE);
+                    assertThat(number(connection, "SELECT ROW_COUNT()")).isEqualTo(1);
+                }));
+    }
+
+    @Test
+    final void workBehindACommitInTheSameTextIsCheckedAtItsCommit() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin(process())) {
+            CurrentLeases.run(old, lease -> run(connection, READ + "; COMMIT; INSERT INTO account VALUES (2, 0)"));
+            laterHolderWrites(old);
+            assertThatThrownBy(connection::commit).isInstanceOf(StaleTokenException.class);
+            assertThat(number(connection, "SELECT count(*) FROM account")).isEqualTo(1);
+        }
+    }
+
+    @Test
+    final void autoCommitBySqlIsRefused() throws Exception {
+        try (Connection connection = begin(process())) {
+            assertThatThrownBy(() -> under("a", () -> run(connection, "SET autocommit = 1", WRITE)))
+                    .hasMessageContaining("needs a transaction");
+        }
+        assertThat(balance()).isEqualTo(PausedHolder.START);
+    }
+
+    @Test
+    final void aDriverThatReconnectsCannotOverwriteALaterHolder() throws Exception {
+        Lease old = client.lock("a").acquire();
+        try (Connection connection = begin(FencedDataSource.over(database().source(reconnecting())))) {
+            CurrentLeases.run(old, lease -> {
+                run(connection, WRITE);
+                kill(connection);
+            });
+            laterHolderWrites(old);
+            for (int attempt = 0; attempt < 2; attempt++) {
+                assertThatThrownBy(() -> CurrentLeases.run(old, lease -> {
+                            run(connection, WRITE);
+                            connection.commit();
+                        }))
+                        .isInstanceOf(SQLException.class);
+            }
+            connection.abort(Runnable::run); // Closing a lost connection fails with the driver of MySQL.
+        }
+        assertThat(balance()).isEqualTo(150);
+    }
+
+    @Test
+    final void anInnerTransactionWorksWhileTheOuterOneStreams_butNotAfterItIsLost() throws Exception {
+        DataSource source = process();
+        Lease old = client.lock("a").acquire();
+        Connection outer = begin(source);
+        CurrentLeases.run(old, lease -> {
+            long session = number(outer, "SELECT CONNECTION_ID()");
+            Statement statement = outer.createStatement();
+            statement.setFetchSize(streaming());
+            ResultSet rows = statement.executeQuery("SELECT 1 UNION SELECT 2 UNION SELECT 3");
+            rows.next();
+            on(source).write(1);
+            assertThat(rows.next()).isTrue();
+            kill(session);
+            laterHolderWrites(old);
+            assertThatThrownBy(() -> on(source).write(107)).isInstanceOf(StaleTokenException.class);
+        });
+        outer.abort(Runnable::run);
+        assertThat(balance()).isEqualTo(150);
+    }
+}
