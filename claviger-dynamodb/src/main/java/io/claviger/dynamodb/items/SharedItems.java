@@ -5,6 +5,7 @@ import static io.claviger.dynamodb.items.Change.set;
 
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,10 +30,32 @@ public final class SharedItems {
     private static final String HOST = "host";
     private static final String ACTOR = "actor";
 
+    /** The size of the attribute names, numbers and versions of an item, and of each grant in it. */
+    private static final int ITEM_BYTES = 170;
+
+    private static final int GRANT_BYTES = 112;
+    private static final int TAKEN_UNTIL_BYTES = 25;
+
     private final TimeSource time;
 
     SharedItems(TimeSource time) {
         this.time = time;
+    }
+
+    /** Estimates the size that DynamoDB bills for an item, apart from its grants. */
+    public static int bytesWithoutGrants(String name) {
+        return ITEM_BYTES + utf8Bytes(name);
+    }
+
+    /** Estimates the size that a grant adds to its item. */
+    public static int bytes(StoredGrant grant) {
+        return GRANT_BYTES
+                + utf8Bytes(grant.slot() + grant.label() + (grant.actor().isEmpty() ? "" : ACTOR + grant.actor()))
+                + (grant.takenUntilMillis() == 0 ? 0 : TAKEN_UNTIL_BYTES);
+    }
+
+    private static int utf8Bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8).length;
     }
 
     static boolean isShared(Item item) {

@@ -4,6 +4,7 @@ import io.claviger.dynamodb.items.Holding;
 import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.View;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -29,10 +30,13 @@ final class AcquireDecision {
         REMOVE_EXPIRED,
         WAIT,
         REJECT_CAPACITY,
+        /** The permits are free, but the table could not renew one more grant. */
+        REJECT_OVERLOAD,
         REJECT_FOREIGN
     }
 
     private final DynamoRequest head;
+    private final String label;
     private final LeaseObserver observed;
     private final List<DynamoGrant> held;
     private final ReturnedGrants returned;
@@ -42,12 +46,14 @@ final class AcquireDecision {
     /** @param held the leases that this client holds for the name */
     AcquireDecision(
             DynamoRequest head,
+            String label,
             LeaseObserver observed,
             List<DynamoGrant> held,
             ReturnedGrants returned,
             PollSchedule polls,
             long nowNanos) {
         this.head = head;
+        this.label = label;
         this.observed = observed;
         this.held = held;
         this.returned = returned;
@@ -88,11 +94,29 @@ final class AcquireDecision {
         if (!fitsBeside(staying)) {
             return fresh && (head.isTry() || polls.lookInNanos(now) > 0) ? Next.WAIT : Next.READ;
         }
+        if (overload().isPresent()) {
+            return fresh ? Next.REJECT_OVERLOAD : Next.READ;
+        }
         Batch removed = removable();
         List<StoredGrant> left =
                 view.grants().stream().filter(grant -> !removed.takes(grant)).toList();
         boolean enough = fitsBeside(left) && (left.isEmpty() || view.capacity() == head.asked.capacity());
         return enough ? Next.ACQUIRE : Next.REMOVE_EXPIRED;
+    }
+
+    /** Returns why the table could not renew the request's grant beside the others; empty = it could. */
+    Optional<String> overload() {
+        View view = observed.view();
+        StoredGrant asked = new StoredGrant(
+                "",
+                "",
+                head.leaseNanos,
+                head.asked.permits(),
+                0,
+                label,
+                head.asked.options().actor().orElse(""));
+        return RenewalLoad.refusal(
+                head.asked.name(), view == null ? List.of() : staying(view).toList(), asked);
     }
 
     private boolean fitsBeside(List<StoredGrant> grants) {

@@ -216,6 +216,7 @@ final class LockQueue {
                 case READ -> whenAllowed(() -> look(head));
                 case REMOVE_EXPIRED -> whenAllowed(() -> sweep(head, decision.removable()));
                 case REJECT_CAPACITY -> reject(head, otherCapacity(head));
+                case REJECT_OVERLOAD -> reject(head, decision.overload().orElseThrow());
                 case REJECT_FOREIGN -> reject(head, backend.layout().foreign(name));
                 case WAIT -> {
                     if (!waitForMore(decision, now)) {
@@ -227,7 +228,7 @@ final class LockQueue {
     }
 
     private AcquireDecision decide(DynamoRequest request, long now) {
-        return new AcquireDecision(request, observed, held, returned, polls, now);
+        return new AcquireDecision(request, backend.settings().label(), observed, held, returned, polls, now);
     }
 
     /** Returns the oldest request for which there is room now, or the given one if there is none. */

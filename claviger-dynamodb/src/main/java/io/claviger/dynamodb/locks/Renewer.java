@@ -34,6 +34,9 @@ final class Renewer {
     /** The time between two renewals is at most the lease divided by this. */
     private static final long PART = 3;
 
+    /** The average number of renewals in the length of a lease; see {@link #periodNanos}. */
+    static final double RENEWALS_PER_LEASE = PART / (1 - 0.5 / PART);
+
     /** Between two renewals lies at least the usual period divided by this, even if the last answer was slow. */
     private static final long SOONEST_PART = 4;
 

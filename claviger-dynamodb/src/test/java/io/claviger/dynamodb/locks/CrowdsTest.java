@@ -29,6 +29,9 @@ class CrowdsTest extends VirtualFixture {
     private static final int MANY = 1_000;
     private static final Duration DEAD_LEASE = Duration.ofSeconds(10);
 
+    /** A partition can renew 300 holders with this lease. */
+    private static final LockOptions LONG_LEASE = LockOptions.lease(Duration.ofMinutes(1));
+
     CrowdsTest() {
         super(NativeLayout::new);
     }
@@ -100,7 +103,7 @@ class CrowdsTest extends VirtualFixture {
     @Test
     @Tag("full")
     void aClientThatIsClosedGivesAllItsHundredsOfPermitsBack() {
-        takeAll(a.semaphore("x", 300), 300);
+        takeAll(a.semaphore("x", 300, LONG_LEASE), 300);
         a.close();
         assertThat(b.semaphore("x", 300).permits(300).tryAcquire()).isPresent();
     }
@@ -108,7 +111,7 @@ class CrowdsTest extends VirtualFixture {
     @Test
     @Tag("full") // waits
     void hundredsOfPermitsThatAreReleasedWhileTheTableIsSilentAreAllGivenBack() {
-        List<Lease> leases = takeAll(a.semaphore("x", 300), 300);
+        List<Lease> leases = takeAll(a.semaphore("x", 300, LONG_LEASE), 300);
         tableOfA.expect(Accident.HELD_UP);
         List<CompletableFuture<Void>> released =
                 leases.stream().map(Lease::releaseAsync).toList();
@@ -116,6 +119,44 @@ class CrowdsTest extends VirtualFixture {
         passSeconds(5);
         released.forEach(VirtualFixture::done);
         assertThat(b.semaphore("x", 300).permits(300).tryAcquire()).isPresent();
+    }
+
+    @Test
+    void aSemaphoreRefusesMoreHoldersThanAPartitionCanRenew() {
+        List<Lease> leases = new ArrayList<>();
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 250; i++) {
+                        leases.add(a.semaphore("x", 250).tryAcquire().orElseThrow());
+                    }
+                })
+                .isInstanceOf(RejectedException.class)
+                .hasMessageMatching("'x' has \\d+ holders and cannot take this one: their renewals would need 1\\d{3}"
+                        + " write units a second, but DynamoDB gives a partition 1000\\. Use a longer lease, fewer"
+                        + " holders, or several names");
+        assertThat(leases).hasSizeBetween(190, 215);
+        assertThat(failure(b.semaphore("x", 250).acquireAsync())).isInstanceOf(RejectedException.class);
+        leases.get(0).release();
+        assertThat(b.semaphore("x", 250).tryAcquire()).isPresent();
+    }
+
+    @Test
+    void readersWithShortLeasesOrLongActorsAreRefusedSooner_butAWriterWaits() {
+        LockOptions brief = LockOptions.lease(Duration.ofMillis(200));
+        for (LockOptions options :
+                List.of(brief, LockOptions.lease(Duration.ofSeconds(1)).withActor("j".repeat(200)))) {
+            String name = "rw" + options.lease().orElseThrow();
+            assertThatThrownBy(() -> {
+                        for (int i = 0; i < 35; i++) {
+                            a.readWriteLock(name, options)
+                                    .readLock()
+                                    .tryAcquire()
+                                    .orElseThrow();
+                        }
+                    })
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContaining("write units a second");
+            assertThat(b.readWriteLock(name).writeLock().acquireAsync()).isNotDone();
+        }
     }
 
     @Test

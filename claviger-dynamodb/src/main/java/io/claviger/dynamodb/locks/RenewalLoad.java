@@ -1,0 +1,42 @@
+package io.claviger.dynamodb.locks;
+
+import io.claviger.dynamodb.items.SharedItems;
+import io.claviger.dynamodb.items.StoredGrant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Estimates the write units that the renewals of an item's grants need. Each renewal pays for the whole item, so the
+ * need grows with the square of the holders. Beyond the limit of a partition, DynamoDB throttles all of them.
+ */
+final class RenewalLoad {
+    /** The write units that DynamoDB gives a partition, and so an item, in a second. */
+    static final int MAX_UNITS_PER_SECOND = 1_000;
+
+    private static final int UNIT_BYTES = 1_024;
+    private static final double NANOS_PER_SECOND = 1e9;
+
+    private RenewalLoad() {}
+
+    /** Returns why an item cannot take one more grant; empty = it can. A single holder is always possible. */
+    static Optional<String> refusal(String name, List<StoredGrant> present, StoredGrant added) {
+        long bytes = (long) SharedItems.bytesWithoutGrants(name) + SharedItems.bytes(added);
+        double renewals = renewalsPerSecond(added);
+        for (StoredGrant grant : present) {
+            bytes += SharedItems.bytes(grant);
+            renewals += renewalsPerSecond(grant);
+        }
+        long units = (long) Math.ceil(renewals * Math.ceil((double) bytes / UNIT_BYTES));
+        if (present.isEmpty() || units <= MAX_UNITS_PER_SECOND) {
+            return Optional.empty();
+        }
+        return Optional.of("'" + name + "' has " + present.size() + " holders and cannot take this one: their renewals"
+                + " would need " + units + " write units a second, but DynamoDB gives a partition "
+                + MAX_UNITS_PER_SECOND + ". Use a longer lease, fewer holders, or several names");
+    }
+
+    /** A manual lease counts too: the item does not show how its holder renews it. */
+    private static double renewalsPerSecond(StoredGrant grant) {
+        return grant.leaseNanos() <= 0 ? 0 : Renewer.RENEWALS_PER_LEASE * NANOS_PER_SECOND / grant.leaseNanos();
+    }
+}
