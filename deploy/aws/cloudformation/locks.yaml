@@ -14,7 +14,7 @@ Parameters:
     Default: native
   PointInTimeRecovery:
     Type: String
-    Description: Whether the table can be restored as of any second of the last weeks. Costs by size.
+    Description: Whether the table can be restored as of any second of the last weeks. Costs by size. A restored table repeats fencing tokens, so create a new, empty table for locks instead.
     AllowedValues: ["true", "false"]
     Default: "false"
   DeletionProtection:

@@ -40,9 +40,13 @@ final class Emulated {
      * Returns the environment for a command within this JVM. The SDK reads the credentials from the system properties.
      */
     static Map<String, String> here() {
+        useTestCredentials();
+        return Map.of("CLAVIGER_ENDPOINT_URL", DynamoEmulator.endpoint().toString(), "CLAVIGER_REGION", REGION);
+    }
+
+    static void useTestCredentials() {
         System.setProperty("aws.accessKeyId", "test");
         System.setProperty("aws.secretAccessKey", "test");
-        return Map.of("CLAVIGER_ENDPOINT_URL", DynamoEmulator.endpoint().toString(), "CLAVIGER_REGION", REGION);
     }
 
     /** Returns the URL of a table, for commands within this JVM. */

@@ -5,6 +5,7 @@ import io.claviger.UnavailableException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -38,6 +39,16 @@ import software.amazon.awssdk.services.dynamodb.model.TableStatus;
 public final class DynamoTables implements AutoCloseable {
     /** How long to wait until a table is created or deleted: 5 min. DynamoDB usually needs some seconds. */
     public static final Duration DEFAULT_PATIENCE = Duration.ofMinutes(5);
+
+    /** The advice for a table that is restored from a backup, for messages and help texts. */
+    public static final String AFTER_A_RESTORE =
+            "A restored table repeats fencing tokens. For locks, create a new, empty"
+                    + " table instead. To keep the records of the layout dynalock, restore the table and delete the items of its"
+                    + " partition PARTITION/claviger-fence before any client uses it";
+
+    /** The answers of a table that is too new, or too busy with another change, for backups. */
+    private static final Set<String> RECOVERY_LATER =
+            Set.of("ContinuousBackupsUnavailableException", "TableNotFoundException", "ResourceInUseException");
 
     private static final int ATTEMPTS = 5;
     private static final Duration CALL = Duration.ofSeconds(15);
@@ -94,7 +105,7 @@ public final class DynamoTables implements AutoCloseable {
         settings.tag(TableTags.Sight.NONE, schema.tags());
         settings.timeToLive(schema.timeToLive());
         if (options.pointInTimeRecovery()) {
-            settings.pointInTimeRecovery();
+            settings.pointInTimeRecovery(askForRecovery(name));
         }
         return new TableCreation.Created(settings.shortcomings());
     }
@@ -135,15 +146,44 @@ public final class DynamoTables implements AutoCloseable {
                     + TableSchema.word(options.layout()) + "; all who use a table must agree on it");
         }
         TableSettings settings = new TableSettings(service, table);
+        settings.checkOrigin();
         settings.tag(sight, schema.tags());
         settings.timeToLive(schema.timeToLive());
         if (options.pointInTimeRecovery()) {
-            settings.pointInTimeRecovery();
+            settings.pointInTimeRecovery(askForRecovery(name));
         }
         if (options.deletionProtection()) {
             settings.deletionProtection();
         }
         return new TableCreation.Existed(settings.added(), settings.shortcomings());
+    }
+
+    /**
+     * Switches point-in-time recovery on. Unlike {@link #create}, it throws if that fails. Before a restore, read
+     * {@link #AFTER_A_RESTORE}.
+     *
+     * <p><b>Blocks</b> until DynamoDB accepts it. A new table refuses it at first.
+     *
+     * @throws RejectedException if the service refuses: recovery was not switched on
+     * @throws UnavailableException if the service was not reached: recovery may be on
+     */
+    public void enablePointInTimeRecovery(String name) {
+        TableDescription table = service.look(name).orThrow();
+        askForRecovery(table.tableName()).orThrow(TableSettings.withoutRecovery(name));
+    }
+
+    private TableService.Answer<?> askForRecovery(String name) {
+        for (long waited = 0; ; waited += LONGEST_PAUSE_NANOS) {
+            TableService.Answer<?> answer = service.ask(
+                    name,
+                    client -> client.updateContinuousBackups(request -> request.tableName(name)
+                            .pointInTimeRecoverySpecification(recovery -> recovery.pointInTimeRecoveryEnabled(true))
+                            .overrideConfiguration(service.limits())));
+            if (!RECOVERY_LATER.contains(answer.code()) || waited >= patienceNanos) {
+                return answer;
+            }
+            pause.accept(LONGEST_PAUSE_NANOS);
+        }
     }
 
     /** Whether there is a table of that name, in any state. */

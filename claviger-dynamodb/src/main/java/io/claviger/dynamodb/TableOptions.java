@@ -13,7 +13,10 @@ public record TableOptions(DynamoLayout layout, boolean pointInTimeRecovery, boo
         return new TableOptions(layout, false, false);
     }
 
-    /** Returns a copy with point-in-time recovery: the table can be restored to any second of the last weeks. */
+    /**
+     * Returns a copy with point-in-time recovery: the table can be restored to any second of the last weeks. A restored
+     * table repeats fencing tokens; see {@link DynamoTables#AFTER_A_RESTORE}.
+     */
     public TableOptions withPointInTimeRecovery() {
         return new TableOptions(layout, true, deletionProtection);
     }

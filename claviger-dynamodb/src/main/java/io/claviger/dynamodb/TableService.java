@@ -68,9 +68,14 @@ final class TableService {
          * @throws UnavailableException if there was no usable answer: the request may have taken effect
          */
         T orThrow() {
+            return orThrow("");
+        }
+
+        /** Returns the value as {@link #orThrow()} does, and puts a prefix before the message of a failure. */
+        T orThrow(String prefix) {
             return value.orElseThrow(() -> failure.kind() == Outcome.Kind.HOPELESS
-                    ? new RejectedException(failure.message())
-                    : new UnavailableException(failure.message()));
+                    ? new RejectedException(prefix + failure.message())
+                    : new UnavailableException(prefix + failure.message()));
         }
     }
 

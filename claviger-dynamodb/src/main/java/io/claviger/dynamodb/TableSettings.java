@@ -5,7 +5,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import software.amazon.awssdk.services.dynamodb.model.PointInTimeRecoverySpecification;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 import software.amazon.awssdk.services.dynamodb.model.TimeToLiveSpecification;
@@ -100,19 +99,20 @@ final class TableSettings {
         return "time to live by " + attribute + " could not be set on '" + name + "', so old items stay in it: ";
     }
 
-    /** Switches point-in-time recovery on. */
-    void pointInTimeRecovery() {
-        PointInTimeRecoverySpecification wanted = PointInTimeRecoverySpecification.builder()
-                .pointInTimeRecoveryEnabled(true)
-                .build();
-        note(
-                "point-in-time recovery",
-                failure(service.ask(
-                                name,
-                                client -> client.updateContinuousBackups(request -> request.tableName(name)
-                                        .pointInTimeRecoverySpecification(wanted)
-                                        .overrideConfiguration(service.limits()))))
-                        .map(why -> "point-in-time recovery could not be set on '" + name + "': " + why));
+    /** Notes the answer to the request for point-in-time recovery. */
+    void pointInTimeRecovery(TableService.Answer<?> answer) {
+        note("point-in-time recovery", failure(answer).map(why -> withoutRecovery(name) + why));
+    }
+
+    static String withoutRecovery(String table) {
+        return "point-in-time recovery could not be set on '" + table + "': ";
+    }
+
+    /** Warns if DynamoDB says that the table comes from a backup. */
+    void checkOrigin() {
+        if (table.restoreSummary() != null) {
+            shortcomings.add("'" + name + "' was restored from a backup. " + DynamoTables.AFTER_A_RESTORE);
+        }
     }
 
     /** Switches the protection against deletion on. */

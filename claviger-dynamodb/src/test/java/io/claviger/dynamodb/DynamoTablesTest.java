@@ -27,6 +27,8 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateTimeToLiveResponse;
 /** Failures and delays of tables that occur in AWS, but not in an emulator. Pauses are recorded instead of waited for. */
 class DynamoTablesTest {
     private static final Object ABSENT = ScriptedDynamo.failure("ResourceNotFoundException", "none");
+    private static final Object NO_BACKUPS_YET =
+            ScriptedDynamo.failure("ContinuousBackupsUnavailableException", "Backups are being enabled");
     private static final TableOptions NATIVE = TableOptions.of(DynamoLayout.NATIVE);
 
     private final ScriptedDynamo service = new ScriptedDynamo();
@@ -118,6 +120,54 @@ class DynamoTablesTest {
         assertThat(tables().create("locks", NATIVE.withPointInTimeRecovery()))
                 .isEqualTo(new TableCreation.Created(List.of()));
         assertThat(service.asked()).endsWith("updateContinuousBackups");
+    }
+
+    @Test
+    void create_asksForRecoveryUntilTheNewTableAcceptsIt() {
+        answerCreation();
+        service.answer("describeTable", table(TableStatus.ACTIVE));
+        service.answer("tagResource", TagResourceResponse.builder().build());
+        service.answer("updateContinuousBackups", ScriptedDynamo.failure("TableNotFoundException", "none"))
+                .answer("updateContinuousBackups", NO_BACKUPS_YET)
+                .answer(
+                        "updateContinuousBackups",
+                        UpdateContinuousBackupsResponse.builder().build());
+        answerTimeToLive(TimeToLiveStatus.DISABLED, "");
+        assertThat(tables().create("locks", NATIVE.withPointInTimeRecovery()))
+                .isEqualTo(new TableCreation.Created(List.of()));
+        assertThat(pauses).hasSize(2);
+    }
+
+    @Test
+    void recovery_thatNeverBecomesPossible_isAnError() {
+        service.answer("describeTable", table(TableStatus.ACTIVE));
+        service.answer("updateContinuousBackups", NO_BACKUPS_YET);
+        assertThatThrownBy(() -> tables().enablePointInTimeRecovery("locks"))
+                .isInstanceOf(RejectedException.class)
+                .hasMessageStartingWith("point-in-time recovery could not be set on 'locks': ")
+                .hasMessageContaining("Backups are being enabled");
+        assertThat(pauses.stream().mapToLong(Long::longValue).sum())
+                .isEqualTo(Duration.ofMinutes(5).toNanos());
+    }
+
+    @Test
+    void create_onARestoredTable_saysWhatToDo() {
+        DescribeTableResponse active = (DescribeTableResponse) table(TableStatus.ACTIVE);
+        service.answer(
+                "describeTable",
+                active.toBuilder()
+                        .table(active.table().toBuilder()
+                                .restoreSummary(restore -> restore.restoreInProgress(false))
+                                .build())
+                        .build());
+        service.answer(
+                "listTagsOfResource", ListTagsOfResourceResponse.builder().build());
+        service.answer("tagResource", TagResourceResponse.builder().build());
+        answerTimeToLive(TimeToLiveStatus.ENABLED, "expireAt");
+        assertThat(((TableCreation.Existed) tables().create("locks", NATIVE)).shortcomings())
+                .singleElement()
+                .asString()
+                .contains("'locks' was restored from a backup", "repeats fencing tokens", "new, empty table");
     }
 
     @Test

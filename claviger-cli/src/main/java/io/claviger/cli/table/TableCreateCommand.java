@@ -1,6 +1,9 @@
 package io.claviger.cli.table;
 
+import io.claviger.ClavigerException;
+import io.claviger.RejectedException;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Option;
@@ -8,8 +11,11 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableCreation;
+import io.claviger.dynamodb.TableEntry;
 import io.claviger.dynamodb.TableOptions;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** {@code claviger table create}: creates a DynamoDB table for locks, or completes an existing one. */
 @Command(
@@ -23,7 +29,11 @@ import java.util.List;
         },
         usage = "claviger table create [options] TABLE",
         description = "The table is billed by the request. If it exists, it gets the settings that are missing.",
-        footer = TableAction.EXIT_STATUS)
+        footer = {
+            "A restored table repeats fencing tokens. For locks, create a new, empty table",
+            "instead of a restore. For records, see docs/dynamodb.md.",
+            TableAction.EXIT_STATUS
+        })
 final class TableCreateCommand extends TableAction {
     @Option(name = "--layout", label = "native", description = "or lynk, dynalock: to share it with these clients")
     private DynamoLayout layout = DynamoLayout.NATIVE;
@@ -52,23 +62,52 @@ final class TableCreateCommand extends TableAction {
                 complain(TerminalText.of(unfit.reason()));
                 return NOTHING;
             }
+            Optional<ClavigerException> noRecovery = recovery ? enableRecovery(tables) : Optional.empty();
             if (outcome instanceof TableCreation.Existed existed) {
-                String added = existed.added().isEmpty() ? "" : ". Added: " + String.join(", ", existed.added());
-                out().println("table " + table + " exists already" + use + added);
+                List<String> added = new ArrayList<>(existed.added());
+                if (recovery && noRecovery.isEmpty()) {
+                    added.add("point-in-time recovery");
+                }
+                out().println("table " + table + " exists already" + use
+                        + (added.isEmpty() ? "" : ". Added: " + String.join(", ", added)));
                 tell(existed.shortcomings());
             } else {
                 out().println("created table " + table + use);
                 tell(((TableCreation.Created) outcome).shortcomings());
             }
-            return 0;
+            if (noRecovery.isPresent()) {
+                complain(TerminalText.of(noRecovery.get().getMessage()
+                        + ". The table can be used. Run the command again to switch recovery on"));
+                return noRecovery.get() instanceof RejectedException ? NOTHING : ExitCodes.NO_SERVER;
+            }
+            if (recovery) {
+                complain("point-in-time recovery is on. " + DynamoTables.AFTER_A_RESTORE);
+            }
+            return lacksProtection(tables, outcome) ? NOTHING : 0;
         }
+    }
+
+    /** Returns the failure, if there is one. */
+    private Optional<ClavigerException> enableRecovery(DynamoTables tables) {
+        try {
+            tables.enablePointInTimeRecovery(table);
+            return Optional.empty();
+        } catch (ClavigerException failed) {
+            return Optional.of(failed);
+        }
+    }
+
+    /** A new table is created with its protection. For an existing one, a shortcoming has named the reason. */
+    private boolean lacksProtection(DynamoTables tables, TableCreation outcome) {
+        return protection
+                && outcome instanceof TableCreation.Existed existed
+                && !existed.shortcomings().isEmpty()
+                && !existed.added().contains("deletion protection")
+                && tables.find(table).filter(TableEntry::guarded).isEmpty();
     }
 
     private TableOptions options() {
         TableOptions options = TableOptions.of(layout);
-        if (recovery) {
-            options = options.withPointInTimeRecovery();
-        }
         return protection ? options.withDeletionProtection() : options;
     }
 
