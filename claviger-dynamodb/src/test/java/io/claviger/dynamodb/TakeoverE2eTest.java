@@ -12,6 +12,7 @@ import io.claviger.dynamodb.items.Keys;
 import io.claviger.dynamodb.items.Layout;
 import io.claviger.dynamodb.items.LynkLayout;
 import io.claviger.dynamodb.items.NativeLayout;
+import io.claviger.dynamodb.items.SharedItems;
 import io.claviger.dynamodb.items.Table;
 import io.claviger.dynamodb.locks.DyingTable;
 import io.claviger.dynamodb.locks.DynamoBackend;
@@ -22,9 +23,13 @@ import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 /** Takeover from crashed holders, over the wire of an emulated DynamoDB. Other tests of time use virtual time. */
 @Tag("full") // waits for leases to expire
@@ -101,9 +106,11 @@ class TakeoverE2eTest {
         DyingTable dying = new DyingTable(new SdkTable(emulator.client(), table, () -> {}));
         LockClient dead = client(dying, layout);
         for (int i = 0; i < PERMITS; i++) {
-            dead.semaphore("x", PERMITS).acquire();
+            dead.semaphore("x", PERMITS, LockOptions.lease(Duration.ofMinutes(10)))
+                    .acquire();
         }
         dying.die();
+        shortenLeases("x");
         try (LockClient alive = client(new SdkTable(emulator.client(), table, () -> {}), layout)) {
             Lease all = alive.semaphore("x", PERMITS)
                     .permits(PERMITS)
@@ -112,6 +119,27 @@ class TakeoverE2eTest {
             assertThat(alive.holders("x")).hasSize(1);
             all.release();
         }
+    }
+
+    /** A client refuses so many short leases, but an item can have them. */
+    private void shortenLeases(String name) {
+        Map<String, AttributeValue> item = new HashMap<>(emulator.client()
+                .getItem(get -> get.tableName(table)
+                        .key(Map.of(Table.KEY, AttributeValue.fromS(name)))
+                        .consistentRead(true))
+                .join()
+                .item());
+        Map<String, AttributeValue> grants = new HashMap<>(
+                Objects.requireNonNull(item.get(SharedItems.GRANTS)).m());
+        grants.replaceAll((slot, stored) -> {
+            Map<String, AttributeValue> grant = new HashMap<>(stored.m());
+            grant.put("lease", AttributeValue.fromN(Long.toString(LEASE.toSeconds())));
+            grant.remove(NativeLayout.LEASE_ENDS);
+            return AttributeValue.fromM(grant);
+        });
+        assertThat(grants).hasSize(PERMITS);
+        item.put(SharedItems.GRANTS, AttributeValue.fromM(grants));
+        emulator.client().putItem(put -> put.tableName(table).item(item)).join();
     }
 
     @Test

@@ -108,7 +108,7 @@ final class AcquireDecision {
     Optional<String> overload() {
         View view = observed.view();
         StoredGrant asked = new StoredGrant(
-                "",
+                RenewalLoad.slotPrefix(head.asked.options()),
                 "",
                 head.leaseNanos,
                 head.asked.permits(),

@@ -352,7 +352,7 @@ public final class DynamoBackend implements LockBackend {
         String version = firstVersion(asked.name());
         return timed(new Claim(
                 asked.name(),
-                request.isForAll() ? "" : version.substring(SLOT_FROM),
+                request.isForAll() ? "" : RenewalLoad.slotPrefix(asked.options()) + version.substring(SLOT_FROM),
                 version,
                 asked.permits(),
                 asked.capacity(),

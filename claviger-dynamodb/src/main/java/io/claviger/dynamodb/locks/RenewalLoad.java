@@ -1,5 +1,6 @@
 package io.claviger.dynamodb.locks;
 
+import io.claviger.LockOptions;
 import io.claviger.dynamodb.items.SharedItems;
 import io.claviger.dynamodb.items.StoredGrant;
 import java.util.List;
@@ -16,7 +17,15 @@ final class RenewalLoad {
     private static final int UNIT_BYTES = 1_024;
     private static final double NANOS_PER_SECOND = 1e9;
 
+    /** Begins the key of a grant that is not renewed automatically. The rest of a key is hexadecimal. */
+    private static final String MANUAL = "m";
+
     private RenewalLoad() {}
+
+    /** Returns the start of a new grant's key, which tells other clients whether to count its renewals. */
+    static String slotPrefix(LockOptions options) {
+        return options.renewal() == LockOptions.Renewal.AUTOMATIC ? "" : MANUAL;
+    }
 
     /** Returns why an item cannot take one more grant; empty = it can. A single holder is always possible. */
     static Optional<String> refusal(String name, List<StoredGrant> present, StoredGrant added) {
@@ -35,8 +44,9 @@ final class RenewalLoad {
                 + MAX_UNITS_PER_SECOND + ". Use a longer lease, fewer holders, or several names");
     }
 
-    /** A manual lease counts too: the item does not show how its holder renews it. */
     private static double renewalsPerSecond(StoredGrant grant) {
-        return grant.leaseNanos() <= 0 ? 0 : Renewer.RENEWALS_PER_LEASE * NANOS_PER_SECOND / grant.leaseNanos();
+        return grant.leaseNanos() <= 0 || grant.slot().startsWith(MANUAL)
+                ? 0
+                : Renewer.RENEWALS_PER_LEASE * NANOS_PER_SECOND / grant.leaseNanos();
     }
 }

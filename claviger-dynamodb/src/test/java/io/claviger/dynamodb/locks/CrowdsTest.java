@@ -140,6 +140,14 @@ class CrowdsTest extends VirtualFixture {
     }
 
     @Test
+    void manualLeasesNeedNoRenewals_butMakeThoseOfOthersDearer() {
+        LockOptions manual = LockOptions.manualLease(Duration.ofSeconds(1));
+        takeAll(a.semaphore("x", 200, manual), 100);
+        assertThatThrownBy(() -> takeAll(b.semaphore("x", 200, LockOptions.lease(Duration.ofSeconds(1))), 25))
+                .isInstanceOf(RejectedException.class);
+    }
+
+    @Test
     void readersWithShortLeasesOrLongActorsAreRefusedSooner_butAWriterWaits() {
         LockOptions brief = LockOptions.lease(Duration.ofMillis(200));
         for (LockOptions options :
