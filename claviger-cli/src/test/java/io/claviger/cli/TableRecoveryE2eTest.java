@@ -31,7 +31,7 @@ class TableRecoveryE2eTest {
     private final HttpServer service;
 
     TableRecoveryE2eTest() throws IOException {
-        service = HttpServer.create(new InetSocketAddress(InetAddress.getByName("127.0.0.1"), 0), 0);
+        service = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         service.createContext("/", this::answer);
         service.start();
     }
