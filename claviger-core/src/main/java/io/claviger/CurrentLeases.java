@@ -19,13 +19,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * <p>Other threads that the task starts or uses do not see its leases.
  */
 public final class CurrentLeases {
-    private static final ThreadLocal<List<Lease>> LEASES = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+    private static final ThreadLocal<List<Current>> LEASES = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+
+    private record Current(Lease lease, boolean onlyWhileValid) {}
 
     private CurrentLeases() {}
 
     /** Returns the leases of the current thread, the first acquired first. The result does not change later. */
     public static List<Lease> get() {
-        return LEASES.get().stream().distinct().toList();
+        return withoutEnded().stream().map(Current::lease).distinct().toList();
     }
 
     /**
@@ -49,8 +51,29 @@ public final class CurrentLeases {
      * @return removes the lease again. Run it once, in any thread
      */
     public static Runnable add(Lease lease) {
-        List<Lease> leases = LEASES.get();
+        return add(new Current(lease, false));
+    }
+
+    /**
+     * Like {@link #add(Lease)}, but the end of the lease also removes it. It is for locks that their holder may leave
+     * to expire. Guards of storage do not protect the writes that follow the end.
+     */
+    public static Runnable addWhileValid(Lease lease) {
+        return add(new Current(lease, true));
+    }
+
+    private static Runnable add(Current lease) {
+        List<Current> leases = lease.onlyWhileValid ? withoutEnded() : LEASES.get();
         leases.add(lease);
         return () -> leases.remove(lease);
+    }
+
+    private static List<Current> withoutEnded() {
+        List<Current> leases = LEASES.get();
+        // Not removeIf, which holds the list's monitor: a lease that finds its end calls listeners.
+        leases.removeAll(leases.stream()
+                .filter(current -> current.onlyWhileValid && !current.lease.isValid())
+                .toList());
+        return leases;
     }
 }
