@@ -2,6 +2,7 @@ package io.claviger;
 
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.GrantFuture;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -100,37 +101,35 @@ final class BackendLock implements DistributedSemaphore {
     }
 
     /**
-     * Returns a copy of the future whose dependent stages run on the executor, so that they may block. Cancelling the
-     * copy withdraws the request.
+     * Returns a copy of the future whose dependent stages run on the executor, so that they may block. Cancelling or
+     * completing the copy withdraws the request.
      */
     private <T> CompletableFuture<T> handedOver(
             CompletableFuture<Optional<Lease>> source, Function<Optional<Lease>, T> view) {
-        CompletableFuture<T> target = new CompletableFuture<>();
+        GrantFuture<T> target = GrantFuture.withdrawnBy(() -> withdraw(source));
         Callbacks.whenDone(backend.executor(), source, (lease, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(failure);
-            } else if (!target.complete(view.apply(lease))) {
-                // The caller cancelled the future while the grant was on its way (S9).
+            } else if (!target.deliver(view.apply(lease))) {
+                // The caller gave up while the grant was on its way (S9).
                 lease.ifPresent(Lease::closeUnused);
             }
         });
-        target.whenComplete((value, failure) -> {
-            // The caller cancelled the future or completed it with an exception, or it timed out: withdraw the request.
-            if (failure != null && !source.cancel(true)) {
-                // The grant has already arrived. Release it now, without waiting for the executor (S9).
-                source.thenAccept(lease -> lease.ifPresent(Lease::closeUnused));
-            }
-        });
         return target;
+    }
+
+    private static void withdraw(CompletableFuture<Optional<Lease>> request) {
+        if (!request.cancel(true)) {
+            // The grant has already arrived. Release it now, without waiting for the executor (S9).
+            request.thenAccept(lease -> lease.ifPresent(Lease::closeUnused));
+        }
     }
 
     private static Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
         try {
             return Callbacks.get(asked);
         } catch (InterruptedException interrupted) {
-            if (!asked.cancel(true)) {
-                asked.thenAccept(lease -> lease.ifPresent(Lease::closeUnused));
-            }
+            withdraw(asked);
             throw interrupted;
         } catch (ExecutionException failed) {
             throw Callbacks.thrown(failed);
@@ -142,11 +141,11 @@ final class BackendLock implements DistributedSemaphore {
      * the copy, the adopted lease is released.
      */
     static CompletableFuture<Lease> onExecutor(Executor executor, CompletableFuture<Lease> source) {
-        CompletableFuture<Lease> target = new CompletableFuture<>();
+        GrantFuture<Lease> target = GrantFuture.withdrawnBy(() -> {});
         Callbacks.whenDone(executor, source, (lease, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(Callbacks.cause(failure));
-            } else if (!target.complete(lease)) {
+            } else if (!target.deliver(lease)) {
                 lease.close();
             }
         });

@@ -64,8 +64,11 @@ public interface DistributedLock {
     /**
      * Waits for the lock without blocking the thread.
      *
-     * <p><b>Cancelling</b> the future withdraws the request. If the lock is granted at the same moment, it is released.
-     * The future fails with the exceptions of {@link #acquire()}. Dependent stages run on the client's executor.
+     * <p><b>Cancelling</b> or completing the future withdraws the request. If the lock is granted at the same moment,
+     * it is released. It is also released, and the future is cancelled, if all dependent stages have been cancelled or
+     * completed before the grant, unless the future has been waited for or copied.
+     *
+     * <p>The future fails with the exceptions of {@link #acquire()}. Dependent stages run on the client's executor.
      */
     CompletableFuture<Lease> acquireAsync();
 

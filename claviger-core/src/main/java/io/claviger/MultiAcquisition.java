@@ -1,6 +1,7 @@
 package io.claviger;
 
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.GrantFuture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Acquires the locks of a {@link MultiLock} asynchronously. Each lock is requested when the previous one is held. */
 final class MultiAcquisition {
     private final List<DistributedLock> locks;
-    private final CompletableFuture<MultiLease> result = new CompletableFuture<>();
+    private final GrantFuture<MultiLease> result = GrantFuture.withdrawnBy(this::giveUp);
 
     /** Guarded by this, like {@code waiting}. */
     private final List<Lease> held = new ArrayList<>();
@@ -18,11 +19,6 @@ final class MultiAcquisition {
 
     MultiAcquisition(List<DistributedLock> locks) {
         this.locks = locks;
-        result.whenComplete((lease, failure) -> {
-            if (failure != null) {
-                giveUp();
-            }
-        });
     }
 
     CompletableFuture<MultiLease> result() {
@@ -39,7 +35,7 @@ final class MultiAcquisition {
             try {
                 next = locks.get(heldCount()).acquireAsync();
             } catch (RuntimeException refused) {
-                result.completeExceptionally(refused);
+                fail(refused);
                 return;
             }
             synchronized (this) {
@@ -65,7 +61,7 @@ final class MultiAcquisition {
     /** Returns whether there is another lock to acquire. */
     private boolean arrived(@Nullable Lease lease, @Nullable Throwable failure) {
         if (lease == null) {
-            result.completeExceptionally(cause(failure));
+            fail(cause(failure));
             return false;
         }
         synchronized (this) {
@@ -88,11 +84,20 @@ final class MultiAcquisition {
 
     private void finish() {
         try {
-            if (!result.complete(MultiLock.complete(held))) {
+            if (!result.deliver(MultiLock.complete(held))) {
                 giveUp();
             }
         } catch (LeaseLostException lost) {
-            result.completeExceptionally(lost);
+            fail(lost);
+        }
+    }
+
+    /** Releases the locks first, so that the stages of the caller find them free. */
+    private void fail(Throwable failure) {
+        try {
+            giveUp();
+        } finally {
+            result.completeExceptionally(failure);
         }
     }
 

@@ -83,7 +83,8 @@ final class ReportingLease implements Lease {
     @Override
     public CompletableFuture<String> handOffAsync(Duration adoptable) {
         CompletableFuture<String> done = lease.handOffAsync(adoptable);
-        done.thenRun(this::reportEnd);
+        // The lease has ended by now, whatever the answer is and whatever the caller does with the future.
+        reportEnd();
         return done;
     }
 

@@ -12,6 +12,7 @@ import io.claviger.LockOptions.Renewal;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.engine.Limits;
+import io.claviger.spi.GrantFuture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -141,17 +142,12 @@ public final class LeaderElection {
      */
     public CompletableFuture<Leadership> campaignAsync() {
         CompletableFuture<Lease> asked = office().acquireAsync();
-        CompletableFuture<Leadership> elected = new CompletableFuture<>();
+        GrantFuture<Leadership> elected = GrantFuture.withdrawnBy(() -> asked.cancel(true));
         asked.whenComplete((lease, failure) -> {
             if (failure != null) {
                 elected.completeExceptionally(failure);
-            } else if (!elected.complete(new Leadership(lease))) {
+            } else if (!elected.deliver(new Leadership(lease))) {
                 lease.close();
-            }
-        });
-        elected.whenComplete((leadership, failure) -> {
-            if (failure != null) {
-                asked.cancel(true);
             }
         });
         return elected;

@@ -5,6 +5,7 @@ import static io.claviger.ldlm.LdlmCalls.LOG;
 import io.claviger.ServerAddress;
 import io.claviger.engine.Limits;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.GrantFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -270,20 +271,19 @@ public final class LdlmClient implements AutoCloseable {
     }
 
     private <L extends LdlmLock> CompletableFuture<L> handedOver(CompletableFuture<L> source) {
-        CompletableFuture<L> target = new CompletableFuture<>();
-        source.whenComplete((lock, failure) -> Callbacks.run(settings.executor(), () -> {
-            if (failure != null) {
-                target.completeExceptionally(LdlmLocks.unwrapped(failure));
-            } else if (!target.complete(lock)) {
-                lock.abandon();
-            }
-        }));
-        target.whenComplete((lock, failure) -> {
+        GrantFuture<L> target = GrantFuture.withdrawnBy(() -> {
             // The caller no longer waits for the lock. If it was granted already, unlock it.
-            if (failure != null && !source.cancel(true)) {
+            if (!source.cancel(true)) {
                 source.thenAccept(LdlmLock::abandon);
             }
         });
+        source.whenComplete((lock, failure) -> Callbacks.run(settings.executor(), () -> {
+            if (failure != null) {
+                target.completeExceptionally(LdlmLocks.unwrapped(failure));
+            } else if (!target.deliver(lock)) {
+                lock.abandon();
+            }
+        }));
         return target;
     }
 

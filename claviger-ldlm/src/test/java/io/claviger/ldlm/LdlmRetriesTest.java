@@ -238,6 +238,21 @@ class LdlmRetriesTest extends ScriptedFixture {
     }
 
     @Test
+    void S9_aRequestThatItsCallerCompletesIsWithdrawn() {
+        server.thenSayNothing();
+        client.lockAsync("x").complete(null);
+        assertThat(server.cancelled()).hasSize(1);
+    }
+
+    @Test
+    void S9_aGrantWhoseOnlyStageIsCancelledIsGivenBack() {
+        server.thenSayNothing();
+        client.lockAsync("x").thenAccept(LdlmLock::unlock).cancel(true);
+        server.last().answer(server.grant("x"), server.connection());
+        assertThat(server.methods()).containsExactly("Lock", "Unlock");
+    }
+
+    @Test
     void aGrantWhoseAnswerIsLostIsGivenBack_evenIfTheServerIsAwayAtFirst() {
         server.thenLoseTheAnswer();
         server.thenLoseTheAnswer();

@@ -10,6 +10,7 @@ import io.claviger.LockListener;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
 import io.claviger.kv.Value;
+import io.claviger.local.LocalBackend;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,6 +110,18 @@ class LockListenerTest {
         lease.handOff();
         lease.close();
         assertThat(told).endsWith("released").containsOnlyOnce("released");
+    }
+
+    @Test
+    void aHandOffEndsTheUseEvenIfItsFutureIsCancelled() {
+        FarAway far = new FarAway(locks, 1, wire -> new LocalBackend(locks.space, wire.listeners(), () -> {}));
+        try (LockClient distant = far.open().withListener(request -> new Recorder())) {
+            Lease lease = distant.lock("a").tryAcquire().orElseThrow();
+            lease.handOffAsync(Duration.ofMinutes(1)).cancel(true);
+            assertThat(told).endsWith("released");
+        } finally {
+            far.close();
+        }
     }
 
     @Test
