@@ -5,15 +5,14 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
-import org.jspecify.annotations.Nullable;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
@@ -23,12 +22,17 @@ import org.springframework.integration.support.locks.RenewableLockRegistry;
  * <p><b>Duration.</b> A lock lasts until it is unlocked, and needs no renewal. Only a lock with a time to live expires,
  * unless {@link #renewLock} renews it.
  *
- * <p><b>Loss.</b> If the lock was lost, {@code unlock} throws a {@link ConcurrentModificationException}. Every other call
- * with this lock throws a {@link LeaseLostException}.
+ * <p><b>Loss.</b> If the lock was lost, {@code unlock} throws a {@link ConcurrentModificationException}, and
+ * {@code renewLock} throws a {@link LeaseLostException}. The transactions that are open in its thread are rolled back.
+ * A lock with a time to live has no other effect: the thread can acquire it again. A lock without one also fails the
+ * later transactions of its thread, and its later requests for the lock, until it is unlocked.
  */
 public final class ClavigerLockRegistry implements RenewableLockRegistry<DistributedLock> {
+    /** The number of expired locks that a thread remembers, so that a late {@code unlock} can name the loss. */
+    private static final int REMEMBERED = 100;
+
     private final LockClient client;
-    private final ThreadLocal<Map<String, Hold>> holds = ThreadLocal.withInitial(HashMap::new);
+    private final ThreadLocal<Holds> holds = ThreadLocal.withInitial(Holds::new);
 
     /** Creates a registry. The caller closes the client. */
     public ClavigerLockRegistry(LockClient client) {
@@ -52,7 +56,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key) {
-        held(NameText.of(key)).lease.renew();
+        holds.get().find(NameText.of(key)).renew(Optional.empty());
     }
 
     /**
@@ -62,58 +66,39 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key, Duration timeToLive) {
-        Hold hold = held(NameText.of(key));
-        if (hold.expires) {
-            hold.lease.renew(timeToLive);
-        } else {
-            hold.lease.renew();
-        }
+        holds.get().find(NameText.of(key)).renew(Optional.of(timeToLive));
     }
 
-    private Hold held(String name) {
-        Hold hold = holds.get().get(name);
-        if (hold == null) {
-            throw new IllegalMonitorStateException("this thread does not own the lock '" + name + "'");
-        }
-        return hold;
-    }
+    /** The locks of one thread. */
+    private static final class Holds {
+        private final Map<String, RegistryHold> held = new HashMap<>();
 
-    /** A lock of one thread, and the number of its calls that have not been unlocked. */
-    private static final class Hold {
-        private final Lease lease;
-        private final boolean expires;
-        private final @Nullable Runnable forget;
-        private int calls = 1;
+        /** The oldest first. Their holders may never unlock them. */
+        private final Map<String, RegistryHold> expired = new LinkedHashMap<>();
 
-        /**
-         * Creates a hold.
-         *
-         * @param forget removes the lock from its thread; null if a method with {@link Locked} releases the lock
-         */
-        Hold(Lease lease, boolean expires, @Nullable Runnable forget) {
-            this.lease = lease;
-            this.expires = expires;
-            this.forget = forget;
-        }
-
-        void enter(Optional<Duration> timeToLive) {
-            LockedRun.throwIfLost(lease);
-            if (expires && timeToLive.isPresent() && timeToLive.get().compareTo(lease.validity()) > 0) {
-                lease.renew(timeToLive.get());
+        RegistryHold find(String name) {
+            RegistryHold hold = held.getOrDefault(name, expired.get(name));
+            if (hold == null) {
+                throw new IllegalMonitorStateException("this thread does not own the lock '" + name + "'");
             }
-            calls++;
+            return hold;
         }
 
-        void release() {
-            if (forget == null) {
-                return;
+        void remove(String name, RegistryHold hold) {
+            held.remove(name, hold);
+            expired.remove(name, hold);
+        }
+
+        void setExpiredAside() {
+            for (RegistryHold hold :
+                    held.values().stream().filter(RegistryHold::hasExpired).toList()) {
+                held.remove(hold.name());
+                expired.remove(hold.name());
+                expired.put(hold.name(), hold);
+                hold.leave();
             }
-            forget.run();
-            try {
-                lease.release();
-            } catch (LeaseLostException lost) {
-                throw new ConcurrentModificationException(
-                        lost.getMessage() + "; another process may have changed the data since", lost);
+            while (expired.size() > REMEMBERED) {
+                expired.remove(expired.keySet().iterator().next());
             }
         }
     }
@@ -131,21 +116,21 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
         }
 
         private <E extends Exception> boolean take(Optional<Duration> timeToLive, Request<E> request) throws E {
-            Hold hold = holds.get().get(name);
+            Holds own = holds.get();
+            own.setExpiredAside();
+            RegistryHold hold = own.held.get(name);
             if (hold != null) {
                 hold.enter(timeToLive);
                 return true;
             }
-            Optional<Lease> ofMethod =
-                    ThreadLocks.find(name, Locked.Mode.EXCLUSIVE).filter(Lease::isExclusive);
+            Optional<SharedLease> ofMethod = ThreadLocks.share(name, Locked.Mode.EXCLUSIVE, Lease::isExclusive);
             if (ofMethod.isPresent()) {
-                holds.get().put(name, new Hold(ofMethod.get(), false, null));
+                own.held.put(name, RegistryHold.sharing(ofMethod.get(), timeToLive, client.backend()));
                 return true;
             }
             LockOptions options = timeToLive.map(LockOptions::manualLease).orElse(LockOptions.DEFAULT);
             Optional<Lease> granted = request.send(client.lock(name, options));
-            granted.ifPresent(lease -> holds.get()
-                    .put(name, new Hold(lease, timeToLive.isPresent(), ThreadLocks.add(lease, Locked.Mode.EXCLUSIVE))));
+            granted.ifPresent(lease -> own.held.put(name, RegistryHold.owning(lease, timeToLive, client.backend())));
             return granted.isPresent();
         }
 
@@ -197,10 +182,9 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
 
         @Override
         public void unlock() {
-            Hold hold = held(name);
-            hold.calls--;
-            if (hold.calls == 0) {
-                holds.get().remove(name);
+            RegistryHold hold = holds.get().find(name);
+            if (hold.exit()) {
+                holds.get().remove(name, hold);
                 hold.release();
             }
         }

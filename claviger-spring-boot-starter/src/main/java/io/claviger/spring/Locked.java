@@ -24,7 +24,9 @@ import java.lang.annotation.Target;
  *
  * <p><b>End.</b> The lock is released after the method has returned and the transaction has ended. It does not matter
  * whether the method or one of its callers began the transaction. If the method returns a {@code CompletableFuture}, a
- * {@code Mono} or a {@code Flux}, the lock is also held until the result is complete.
+ * {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or is a suspend function, the lock is also held until that work
+ * has ended. The caller sees the end after the release. Cancelling the result does not release the lock while the work
+ * runs.
  *
  * <p><b>Loss.</b> If the lock is lost, the thread of the method is interrupted, its transaction is rolled back, and the
  * caller gets a {@link LeaseLostException}. If the method has returned an asynchronous result, that result fails instead.

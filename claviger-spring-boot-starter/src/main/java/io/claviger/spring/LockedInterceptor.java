@@ -2,7 +2,6 @@ package io.claviger.spring;
 
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
-import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.spi.LockedRun;
 import java.lang.reflect.UndeclaredThrowableException;
@@ -15,12 +14,13 @@ import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.util.ClassUtils;
 
 /** Runs a method with {@link Locked} under its lock. */
 final class LockedInterceptor implements MethodInterceptor {
-    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
-            "org.springframework.transaction.ConfigurableTransactionManager", LockedInterceptor.class.getClassLoader());
+    static final boolean HAS_TRANSACTIONS = isPresent("org.springframework.transaction.ConfigurableTransactionManager");
+    static final boolean HAS_REACTOR = isPresent("reactor.core.publisher.Flux");
 
     private final Function<MethodInvocation, LockedMethod> methods;
     private final Supplier<LockClient> client;
@@ -34,16 +34,57 @@ final class LockedInterceptor implements MethodInterceptor {
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         LockedMethod method = methods.apply(call);
         DistributedLock lock = method.lock(client.get(), call.getArguments());
-        if (method.isReactive()) {
-            return ReactiveLock.around(method, lock, call);
+        ProxyMethodInvocation repeatable = (ProxyMethodInvocation) call;
+        // A call can proceed only once, so each subscription needs a copy.
+        return switch (method.kind()) {
+            case DIRECT -> direct(method, lock, call);
+            case MONO ->
+                ReactiveLock.mono(
+                        method, lock, work -> repeatable.invocableClone().proceed());
+            case FLUX ->
+                ReactiveLock.flux(
+                        method, lock, work -> repeatable.invocableClone().proceed());
+            case SUSPENDING -> KotlinLock.suspending(method, lock, repeatable);
+            case FLOW -> KotlinLock.flow(method, lock, repeatable);
+        };
+    }
+
+    static boolean isPresent(String type) {
+        return ClassUtils.isPresent(type, LockedInterceptor.class.getClassLoader());
+    }
+
+    private static @Nullable Object direct(LockedMethod method, DistributedLock lock, MethodInvocation call)
+            throws Exception {
+        Optional<SharedLease> ofThread = ThreadLocks.share(lock.name(), method.mode(), method::isCoveredBy);
+        Optional<SharedLease> held =
+                ofThread.or(() -> acquire(lock, method.maxWait()).map(lease -> new SharedLease(lease, method.mode())));
+        if (held.isEmpty()) {
+            return method.notGranted(lock.name());
         }
-        if (ThreadLocks.find(lock.name(), method.mode())
-                .filter(method::isCoveredBy)
-                .isPresent()) {
-            return call.proceed();
+        SharedLease shared = held.get();
+        CompletableFuture<Void> transaction = HAS_TRANSACTIONS
+                ? shared.keepFor(LockedTransaction::whenEnded)
+                : CompletableFuture.completedFuture(null);
+        Runnable forget = ThreadLocks.add(shared, false);
+        Runnable leave = shared::close;
+        try {
+            Object result = ofThread.isPresent() ? run(call, shared) : runInterruptibly(call, shared);
+            // A generic method can return a publisher, whose work begins only with a subscription.
+            Optional<Object> publisher = HAS_REACTOR && transaction.isDone() && shared.isAlone()
+                    ? ReactiveLock.ofResult(method, lock, result)
+                    : Optional.empty();
+            if (publisher.isPresent()) {
+                leave = shared::closeUnused;
+                return publisher.get();
+            }
+            return result;
+        } finally {
+            Runnable end = leave;
+            transaction.thenRun(() -> {
+                forget.run();
+                end.run();
+            });
         }
-        Optional<Lease> lease = acquire(lock, method.maxWait());
-        return lease.isPresent() ? run(call, lease.get(), method.mode()) : method.notGranted(lock.name());
     }
 
     private static Optional<Lease> acquire(DistributedLock lock, Optional<Duration> maxWait) {
@@ -55,29 +96,17 @@ final class LockedInterceptor implements MethodInterceptor {
         }
     }
 
-    /** Runs the method, and releases its lock after the transaction has ended and the result is complete. */
     @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
-    private static @Nullable Object run(MethodInvocation call, Lease lease, Locked.Mode mode) throws Exception {
-        CompletableFuture<Void> transaction =
-                HAS_TRANSACTIONS ? LockedTransaction.whenEnded() : CompletableFuture.completedFuture(null);
-        Runnable forget = ThreadLocks.add(lease, mode);
-        CompletionStage<?> pending = transaction;
-        try {
-            Object result = LockedRun.call(lease, held -> proceed(call));
-            if (result instanceof CompletionStage<?> stage) {
-                pending = stage;
-                // The thread is free again, so only the result can report a loss.
-                lease.onLost(reason -> stage.toCompletableFuture()
-                        .completeExceptionally(new LeaseLostException(lease.name(), reason)));
-            }
-            return result;
-        } finally {
-            CompletionStage<?> last = pending;
-            transaction.thenRun(() -> {
-                forget.run();
-                last.whenComplete((result, failure) -> lease.close());
-            });
-        }
+    private static @Nullable Object runInterruptibly(MethodInvocation call, SharedLease shared) throws Exception {
+        return LockedRun.call(shared.lease(), held -> run(call, shared));
+    }
+
+    /** Runs the method. If it returns a future, that gets a share of the lease. */
+    private static @Nullable Object run(MethodInvocation call, SharedLease shared) throws Exception {
+        Object result = proceed(call);
+        return result instanceof CompletionStage<?> work && shared.share()
+                ? LockedFuture.follow(work, shared, call.getMethod().getReturnType())
+                : result;
     }
 
     private static @Nullable Object proceed(MethodInvocation call) throws Exception {

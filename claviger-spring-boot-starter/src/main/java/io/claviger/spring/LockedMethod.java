@@ -15,13 +15,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.convert.DurationStyle;
-import org.springframework.core.KotlinDetector;
+import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.util.ClassUtils;
 
 /** A method with {@link Locked}, checked when the application starts. */
 final class LockedMethod {
     private final Method method;
+    private final ResultKind kind;
     private final Locked settings;
     private final UnaryOperator<String> placeholders;
     private final LockName name;
@@ -37,6 +38,7 @@ final class LockedMethod {
      */
     LockedMethod(Method method, Locked settings, UnaryOperator<String> placeholders, BeanFactory beans) {
         this.method = method;
+        this.kind = ResultKind.of(method);
         this.settings = settings;
         this.placeholders = placeholders;
         checkMethod();
@@ -49,6 +51,9 @@ final class LockedMethod {
         } catch (IllegalArgumentException wrong) {
             throw new SettingException(place() + ": " + wrong.getMessage(), "Correct the annotation.");
         }
+        if (kind != ResultKind.DIRECT) {
+            WorkTracking.install();
+        }
     }
 
     private void checkMethod() {
@@ -57,7 +62,7 @@ final class LockedMethod {
             throw new SettingException(
                     place() + " would not be locked: Spring cannot intercept a private, final or static method,"
                             + " or a final class.",
-                    "Make the method public and not final, or call LockClient.runLocked in it.");
+                    "Make the method public and not final (in Kotlin: open), or call LockClient.runLocked in it.");
         }
         Class<?> result = method.getReturnType();
         if (Future.class.isAssignableFrom(result) && !CompletionStage.class.isAssignableFrom(result)) {
@@ -65,16 +70,49 @@ final class LockedMethod {
                     place() + " returns a " + result.getSimpleName() + ", which does not tell when it is complete.",
                     "Return a CompletableFuture. The lock is then held until the result is complete.");
         }
-        if (isUnsupported()) {
+        if (kind == ResultKind.DIRECT && !CompletionStage.class.isAssignableFrom(result) && isAsynchronous(result)) {
             throw new SettingException(
-                    place() + " has an asynchronous result of a kind that cannot be locked.",
-                    "Return a Mono, a Flux or a CompletableFuture.");
+                    place() + " returns a " + result.getSimpleName()
+                            + ", an asynchronous result of a kind that cannot be locked.",
+                    "Return a Mono, a Flux, a Flow or a CompletableFuture, or make it a suspend function.");
+        }
+        if (kind == ResultKind.SUSPENDING || kind == ResultKind.FLOW) {
+            checkKotlin();
         }
         if (settings.skip() && result.isPrimitive() && result != void.class) {
             throw new SettingException(
                     place() + " has nothing to return when it is skipped.",
                     "Return an object instead of " + result + ", or remove 'skip'.");
         }
+    }
+
+    private void checkKotlin() {
+        if (!LockedInterceptor.isPresent("kotlinx.coroutines.reactor.MonoKt")
+                || !LockedInterceptor.isPresent("kotlin.reflect.full.KClasses")) {
+            throw new SettingException(
+                    place() + (kind == ResultKind.FLOW ? " returns a Flow" : " is a suspend function")
+                            + ", which Spring cannot intercept without two of Kotlin's libraries.",
+                    "Add kotlinx-coroutines-reactor and kotlin-reflect to the dependencies of the application.");
+        }
+        if (kind == ResultKind.FLOW) {
+            return;
+        }
+        Class<?> result = new MethodParameter(method, -1).getParameterType();
+        if (isAsynchronous(result)) {
+            throw new SettingException(
+                    place() + " is a suspend function that returns a " + result.getSimpleName()
+                            + ", whose work would outlast the lock.",
+                    "Remove 'suspend', or await the result in the function.");
+        }
+        if (settings.skip() && !KotlinLock.acceptsNull(method)) {
+            throw new SettingException(
+                    place() + " is a suspend function that has nothing to return when it is skipped.",
+                    "Make its result nullable, or remove 'skip'.");
+        }
+    }
+
+    private static boolean isAsynchronous(Class<?> result) {
+        return ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null;
     }
 
     private void checkPermits() {
@@ -102,22 +140,8 @@ final class LockedMethod {
         return "@Locked on " + ClassUtils.getShortName(method.getDeclaringClass()) + "." + method.getName();
     }
 
-    /** Returns whether the method has an asynchronous result whose end cannot be observed. */
-    private boolean isUnsupported() {
-        Class<?> result = method.getReturnType();
-        return KotlinDetector.isSuspendingFunction(method)
-                || (!isReactive()
-                        && !CompletionStage.class.isAssignableFrom(result)
-                        && ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null);
-    }
-
-    /** Returns whether the result is a {@code Mono} or a {@code Flux}. Reactor need not be on the class path. */
-    boolean isReactive() {
-        return isMono() || method.getReturnType().getName().equals("reactor.core.publisher.Flux");
-    }
-
-    boolean isMono() {
-        return method.getReturnType().getName().equals("reactor.core.publisher.Mono");
+    ResultKind kind() {
+        return kind;
     }
 
     Locked.Mode mode() {

@@ -1,8 +1,13 @@
 package io.claviger.spring;
 
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.ReactiveTransaction;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -31,6 +36,9 @@ final class LockedTransaction {
 
     /** Lets every transaction manager refuse the commit of a thread that has lost a lock. */
     static final class Guard implements BeanPostProcessor, TransactionExecutionListener {
+        /** The reactive transactions that a locked method is beginning. They may continue in another thread, or never. */
+        private final Map<TransactionExecution, Runnable> beginning = Collections.synchronizedMap(new WeakHashMap<>());
+
         @Override
         public Object postProcessAfterInitialization(Object bean, String name) {
             if (bean instanceof ConfigurableTransactionManager manager) {
@@ -40,8 +48,36 @@ final class LockedTransaction {
         }
 
         @Override
+        public void beforeBegin(TransactionExecution transaction) {
+            ThreadLocks.begin(transaction);
+            if (LockedInterceptor.HAS_REACTOR && transaction instanceof ReactiveTransaction) {
+                ReactiveTransactions.ofWork().ifPresent(join -> beginning.put(transaction, join));
+            }
+        }
+
+        @Override
+        public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
+            Runnable join = transaction instanceof ReactiveTransaction ? beginning.remove(transaction) : null;
+            if (failure != null) {
+                ThreadLocks.end(transaction);
+            } else if (join != null) {
+                join.run();
+            }
+        }
+
+        @Override
         public void beforeCommit(TransactionExecution transaction) {
-            ThreadLocks.throwIfLost();
+            ThreadLocks.throwIfLost(transaction);
+        }
+
+        @Override
+        public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+            ThreadLocks.end(transaction);
+        }
+
+        @Override
+        public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+            ThreadLocks.end(transaction);
         }
     }
 }

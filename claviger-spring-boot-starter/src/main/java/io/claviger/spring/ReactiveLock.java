@@ -2,56 +2,255 @@ package io.claviger.spring;
 
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
-import io.claviger.LeaseLostException;
+import io.claviger.LossReason;
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.aopalliance.intercept.MethodInvocation;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
-import org.springframework.aop.ProxyMethodInvocation;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
-/** Holds a lock while a {@code Mono} or a {@code Flux} runs. Used only if Reactor is on the class path. */
+/**
+ * Holds a lock for one subscription to a {@code Mono} or a {@code Flux}. Used only if Reactor is on the class path.
+ *
+ * <p>The end of the {@link ReactiveWork} withdraws the request or gives up the lease. It does not depend on a signal,
+ * because Reactor drops the signals that cross a cancellation.
+ */
 final class ReactiveLock {
-    private ReactiveLock() {}
+    /** Calls the method. */
+    interface Body {
+        @Nullable
+        Object call(ReactiveWork work) throws Throwable;
+    }
+
+    /** The key of the {@link LeaseTurns} of a name in a subscriber's context or a transaction. */
+    private record Turns(String name) {}
+
+    /** The call whose caller has cancelled it from the signal that this thread delivers. */
+    private static final ThreadLocal<@Nullable ReactiveLock> STOPPING = new ThreadLocal<>();
+
+    private final LockedMethod method;
+    private final DistributedLock lock;
+    private final Body body;
+    private final ReactiveWork work = new ReactiveWork();
+    private final CompletableFuture<Void> released = new CompletableFuture<>();
+    private volatile boolean begun;
+    private volatile @Nullable Subscription subscription;
+
+    private ReactiveLock(LockedMethod method, DistributedLock lock, Body body) {
+        this.method = method;
+        this.lock = lock;
+        this.body = body;
+    }
 
     /** Returns a publisher that acquires the lock for each subscription, and then calls the method. */
-    static Object around(LockedMethod method, DistributedLock lock, MethodInvocation call) {
-        Mono<Lease> lease = Mono.fromFuture(() -> request(method, lock))
-                .flatMap(granted -> granted.map(Mono::just)
-                        .orElseGet(() -> Mono.fromRunnable(() -> method.notGranted(lock.name()))));
-        return method.isMono()
-                ? Mono.usingWhen(lease, held -> whileHeld(held, call).singleOrEmpty(), ReactiveLock::release)
-                : Flux.usingWhen(lease, held -> whileHeld(held, call), ReactiveLock::release);
+    static Flux<Object> flux(LockedMethod method, DistributedLock lock, Body body) {
+        return Flux.deferContextual(caller -> Flux.usingWhen(
+                Mono.fromSupplier(() -> new ReactiveLock(method, lock, body)),
+                call -> call.start(caller),
+                ReactiveLock::finish,
+                (call, failure) -> call.finish(),
+                call -> Mono.fromRunnable(call.work::cancel)));
+    }
+
+    /** Like {@link #flux}. The value arrives after the release. */
+    static Mono<Object> mono(LockedMethod method, DistributedLock lock, Body body) {
+        return flux(method, lock, body).singleOrEmpty();
+    }
+
+    /** Returns a locked publisher in place of a {@code Mono} or a {@code Flux}, and empty for any other result. */
+    static Optional<Object> ofResult(LockedMethod method, DistributedLock lock, @Nullable Object result) {
+        if (!(result instanceof Mono || result instanceof Flux)) {
+            return Optional.empty();
+        }
+        WorkTracking.install();
+        Body body = work -> result;
+        return Optional.of(result instanceof Mono ? mono(method, lock, body) : flux(method, lock, body));
+    }
+
+    private Flux<Object> start(ContextView caller) {
+        Turns key = new Turns(lock.name());
+        Optional<LeaseTurns> enclosing = caller.getOrEmpty(key);
+        LeaseTurns turns = enclosing.orElseGet(
+                () -> LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactions.turns(caller, key) : new LeaseTurns());
+        Consumer<SharedLease> transaction =
+                LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactions.keeper(caller) : shared -> {};
+        ReactiveWork.of(caller).filter(ReactiveWork::enter).ifPresent(outer -> released.thenRun(outer::leave));
+        CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
+        predecessor().thenRun(() -> take(turns, granted));
+        return Mono.fromFuture(granted, true)
+                .flatMapMany(turn -> turn.map(shared -> whileHeld(shared, transaction))
+                        .orElseGet(() -> Flux.from(Mono.fromRunnable(() -> method.notGranted(lock.name())))));
+    }
+
+    /** After {@code take(1)}, the next call of a chain must not find the lock taken by the previous one. */
+    private CompletableFuture<Void> predecessor() {
+        ReactiveLock previous = STOPPING.get();
+        return previous != null && previous.lock.name().equals(lock.name())
+                ? previous.released
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private void take(LeaseTurns turns, CompletableFuture<Optional<SharedLease>> granted) {
+        CompletableFuture<Optional<SharedLease>> turn = turns.take(method, lock);
+        work.whenEnded().thenRun(() -> {
+            turn.cancel(true);
+            turn.exceptionally(notGranted -> Optional.empty())
+                    .thenCompose(held -> held.map(shared -> giveUp(shared, turns))
+                            .orElseGet(() -> CompletableFuture.completedFuture(null)))
+                    .whenComplete((done, failure) -> released.complete(null));
+        });
+        turn.whenComplete((held, failure) -> {
+            if (failure == null) {
+                granted.complete(held);
+            } else if (!work.isCancelled()) {
+                granted.completeExceptionally(failure);
+            }
+        });
+    }
+
+    private CompletableFuture<Void> giveUp(SharedLease shared, LeaseTurns turns) {
+        turns.offer(shared);
+        // Closing an unused lease blocks, and this may be the thread of an event loop.
+        return begun
+                ? shared.closeAsync()
+                : CompletableFuture.runAsync(shared::closeUnused, Callbacks.defaultExecutor());
+    }
+
+    /** Delays the last signal until the release. After a loss, the work may still run, and the error cannot wait. */
+    private Mono<Void> finish() {
+        return work.finish() ? Mono.create(sink -> released.thenRun(sink::success)) : Mono.empty();
     }
 
     /** Runs the method. A loss of the lock cancels it, and fails the result. */
-    private static Flux<?> whileHeld(Lease lease, MethodInvocation call) {
-        Mono<?> loss = Mono.create(
-                subscriber -> lease.onLost(reason -> subscriber.error(new LeaseLostException(lease.name(), reason))));
-        return Flux.from(publisher(call)).takeUntilOther(loss).doOnComplete(() -> LockedRun.throwIfLost(lease));
+    private Flux<Object> whileHeld(SharedLease shared, Consumer<SharedLease> transaction) {
+        Lease lease = shared.lease();
+        Flux<Object> called = new Flux<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super Object> caller) {
+                LeaseTurns inner = new LeaseTurns();
+                inner.offer(shared);
+                Context context = caller.currentContext()
+                        .put(ReactiveWork.class, work)
+                        .put(Lease.class, lease)
+                        .put(new Turns(lock.name()), inner);
+                WorkTracking.run(
+                        context, () -> call(shared, transaction).subscribe(new Outer(caller, context, shared)));
+            }
+        };
+        // A value, because takeUntilOther passes an error on without cancelling its source.
+        Mono<LossReason> loss = Mono.create(sink -> {
+            Runnable stopListening = shared.onLost(reason -> {
+                Optional.ofNullable(subscription).ifPresentOrElse(Subscription::cancel, work::cancel);
+                sink.success(reason);
+            });
+            sink.onDispose(stopListening::run);
+        });
+        return called.takeUntilOther(loss).doOnComplete(() -> LockedRun.throwIfLost(lease));
     }
 
-    private static CompletableFuture<Optional<Lease>> request(LockedMethod method, DistributedLock lock) {
-        return method.maxWait()
-                .map(lock::acquireAsync)
-                .orElseGet(() -> lock.acquireAsync().thenApply(Optional::of));
-    }
-
-    /** Calls the method. A call can proceed only once, so each subscription needs a copy. */
-    private static Publisher<?> publisher(MethodInvocation call) {
+    private Flux<Object> call(SharedLease shared, Consumer<SharedLease> transaction) {
+        if (work.isCancelled()) {
+            return Flux.empty();
+        }
         try {
-            Object result = ((ProxyMethodInvocation) call).invocableClone().proceed();
-            return (Publisher<?>) Objects.requireNonNull(result, "the method has returned no publisher");
+            shared.lease().checkpoint();
+            begun = true;
+            transaction.accept(shared);
+            Object result = Objects.requireNonNull(body.call(work), "the method has returned no publisher");
+            return Flux.from((Publisher<?>) result);
         } catch (Throwable failed) {
-            return Mono.error(failed);
+            return Flux.error(failed);
         }
     }
 
-    private static Publisher<?> release(Lease lease) {
-        // The result reports a loss.
-        return Mono.fromFuture(lease::releaseAsync).onErrorComplete(LeaseLostException.class);
+    /** Separates the work from its caller. */
+    private final class Outer extends WorkTracking.Tracker {
+        private final Context ofCaller;
+        private final SharedLease shared;
+        private volatile boolean terminated;
+        private volatile @Nullable Thread delivering;
+
+        /** Set and run by the delivering thread. */
+        private Runnable afterDelivery = () -> {};
+
+        Outer(CoreSubscriber<? super Object> caller, Context context, SharedLease shared) {
+            super(caller, context);
+            this.ofCaller = caller.currentContext();
+            this.shared = shared;
+        }
+
+        @Override
+        void signal(Runnable delivery) {
+            WorkTracking.run(currentContext(), () -> WorkTracking.run(ofCaller, delivery));
+        }
+
+        @Override
+        public void onSubscribe(Subscription upstream) {
+            super.onSubscribe(upstream);
+            subscription = this;
+            if (work.isCancelled()) {
+                cancel();
+            }
+        }
+
+        @Override
+        public void onNext(Object value) {
+            WorkTracking.run(currentContext(), () -> {
+                delivering = Thread.currentThread();
+                try {
+                    super.onNext(value);
+                } finally {
+                    delivering = null;
+                    afterDelivery.run();
+                    afterDelivery = () -> {};
+                }
+            });
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            terminated = true;
+            super.onError(failure);
+        }
+
+        @Override
+        public void onComplete() {
+            terminated = true;
+            super.onComplete();
+        }
+
+        @Override
+        public void cancel() {
+            if (terminated) {
+                return;
+            }
+            if (Thread.currentThread().equals(delivering) && !work.isCancelled()) {
+                letCallerContinue();
+            }
+            WorkTracking.run(currentContext(), () -> {
+                work.cancel();
+                super.cancel();
+            });
+        }
+
+        /** The work cannot end before this signal returns, so the caller's next call in it must not wait for the lock. */
+        private void letCallerContinue() {
+            ReactiveLock before = STOPPING.get();
+            STOPPING.set(ReactiveLock.this);
+            Runnable takeBack = ThreadLocks.lend(shared);
+            afterDelivery = () -> {
+                takeBack.run();
+                STOPPING.set(before);
+            };
+        }
     }
 }

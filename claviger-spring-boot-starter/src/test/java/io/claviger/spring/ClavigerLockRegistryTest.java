@@ -116,13 +116,36 @@ class ClavigerLockRegistryTest {
         lock.lock(LIFE);
         locks.advance(LIFE);
         assertThat(isFreeForOtherThreads()).isTrue();
-        assertThatThrownBy(lock::lock).isInstanceOf(LeaseLostException.class);
         assertThatThrownBy(() -> registry.renewLock("a")).isInstanceOf(LeaseLostException.class);
         assertThatThrownBy(lock::unlock)
                 .isInstanceOf(ConcurrentModificationException.class)
                 .hasCauseInstanceOf(LeaseLostException.class);
         lock.lock();
         assertThatCode(lock::unlock).doesNotThrowAnyException();
+    }
+
+    @Test
+    void anExpiredLockIsRequestedAgain() {
+        lock.lock(LIFE);
+        locks.advance(LIFE);
+        try (Lease next = locks.client().lock("a").tryAcquire().orElseThrow()) {
+            assertThat(lock.tryLock()).isFalse();
+            assertThat(next.isValid()).isTrue();
+        }
+        assertThat(lock.tryLock()).isTrue();
+        lock.unlock();
+        assertThat(isFreeForOtherThreads()).isTrue();
+        assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+    }
+
+    @Test
+    void aThreadRemembersOnlyItsLatestExpiredLocks() {
+        for (int i = 0; i < 200; i++) {
+            registry.obtain(i).lock(LIFE);
+            locks.advance(LIFE);
+        }
+        assertThatThrownBy(registry.obtain(0)::unlock).isInstanceOf(IllegalMonitorStateException.class);
+        assertThatThrownBy(registry.obtain(150)::unlock).isInstanceOf(ConcurrentModificationException.class);
     }
 
     @Test
@@ -139,7 +162,7 @@ class ClavigerLockRegistryTest {
     @Test
     void aPermitOfASemaphoreIsNotTheLock() throws InterruptedException {
         try (Lease permit = locks.client().semaphore("a", 2).acquire()) {
-            Runnable forget = ThreadLocks.add(permit, Locked.Mode.EXCLUSIVE);
+            Runnable forget = ThreadLocks.add(new SharedLease(permit, Locked.Mode.EXCLUSIVE), false);
             assertThatThrownBy(lock::tryLock).isInstanceOf(RejectedException.class);
             forget.run();
         }
@@ -152,7 +175,7 @@ class ClavigerLockRegistryTest {
                 .singleElement()
                 .satisfies(lease -> assertThat(lease.name()).isEqualTo("a"));
         locks.lose("a", LossReason.REVOKED);
-        assertThatThrownBy(ThreadLocks::throwIfLost).isInstanceOf(LeaseLostException.class);
+        assertThatThrownBy(lock::lock).isInstanceOf(LeaseLostException.class);
         assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
         assertThat(CurrentLeases.get()).isEmpty();
     }

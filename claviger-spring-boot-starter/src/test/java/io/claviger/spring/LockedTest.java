@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.CurrentLeases;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
@@ -10,7 +11,9 @@ import io.claviger.LossReason;
 import io.claviger.test.TestLocks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.ConcurrentModificationException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -41,8 +44,10 @@ import reactor.core.publisher.Sinks;
 /** Tests {@link Locked} with a real database and its transactions. */
 @SpringBootTest(classes = LockedTest.Shop.class)
 @Timeout(20)
+@SuppressWarnings("LockNotBeforeTry") // The tests look at a lock between its calls.
 class LockedTest {
     private static final String NAME = "order/7";
+    private static final Duration LIFE = Duration.ofSeconds(10);
     private static final Order ORDER = new Order(7);
 
     @RegisterExtension
@@ -55,7 +60,7 @@ class LockedTest {
     private Payments payments;
 
     @Autowired
-    private LockRegistry<?> registry;
+    private ClavigerLockRegistry registry;
 
     @Autowired
     private JdbcClient database;
@@ -133,6 +138,11 @@ class LockedTest {
         @Locked(NAME)
         public CompletableFuture<String> later(CompletableFuture<String> result) {
             return result;
+        }
+
+        @Locked(NAME)
+        public void around(Runnable task) {
+            task.run();
         }
 
         @Async
@@ -264,16 +274,131 @@ class LockedTest {
     @Test
     void anAsynchronousResultKeepsTheLockUntilItIsComplete() {
         CompletableFuture<String> result = new CompletableFuture<>();
-        assertThat(orders.later(result)).isSameAs(result);
+        CompletableFuture<String> later = orders.later(result);
         assertThat(isHeld()).isTrue();
         result.complete("done");
+        assertThat(isHeld()).isFalse();
+        assertThat(later).isCompletedWithValue("done");
+    }
+
+    @Test
+    void S16_aFutureAndATransactionBothKeepTheLock() {
+        CompletableFuture<String> work = new CompletableFuture<>();
+        transaction.executeWithoutResult(status -> {
+            assertThat(orders.later(CompletableFuture.completedFuture("a"))).isCompletedWithValue("a");
+            assertThat(isHeld()).isTrue();
+            orders.later(work);
+        });
+        assertThat(isHeld()).isTrue();
+        work.complete("done");
         assertThat(isHeld()).isFalse();
     }
 
     @Test
+    void S16_theFutureOfANestedCallOutlastsTheOuterCall() throws InterruptedException {
+        CompletableFuture<String> first = new CompletableFuture<>();
+        orders.around(() -> orders.later(first));
+        assertThat(isHeld()).isTrue();
+        first.complete("done");
+        assertThat(isHeld()).isFalse();
+
+        CompletableFuture<String> second = new CompletableFuture<>();
+        registry.executeLocked(NAME, () -> orders.later(second));
+        assertThat(isHeld()).isTrue();
+        second.complete("done");
+        assertThat(isHeld()).isFalse();
+    }
+
+    @Test
+    void S16_aRegistryLockOutlastsTheMethodThatTookIt() {
+        orders.around(() -> registry.obtain(NAME).lock());
+        assertThat(isHeld()).isTrue();
+        registry.obtain(NAME).unlock();
+        assertThat(isHeld()).isFalse();
+    }
+
+    @Test
+    void aRegistryLockThatOutlastsItsMethodEndsWithItsTimeToLive() {
+        orders.around(() -> registry.obtain(NAME).lock(LIFE));
+        LOCKS.advance(LIFE.dividedBy(2));
+        registry.renewLock(NAME, LIFE.multipliedBy(2));
+        LOCKS.advance(LIFE);
+        assertThat(isHeld()).isTrue();
+        LOCKS.advance(LIFE);
+        assertThat(isHeld()).isFalse();
+        assertThat(CurrentLeases.get()).isEmpty();
+        assertThatThrownBy(registry.obtain(NAME)::unlock).isInstanceOf(ConcurrentModificationException.class);
+    }
+
+    @Test
+    void anExpiredRegistryLockLeavesNothingInItsThread() throws InterruptedException {
+        for (int round = 1; round <= 3; round++) {
+            assertThat(registry.obtain(NAME).tryLock(LIFE, LIFE)).isTrue();
+            assertThat(isHeld()).isTrue();
+            LOCKS.advance(LIFE);
+            assertThat(CurrentLeases.get()).isEmpty();
+            insert(transaction);
+            assertThat(payments()).isEqualTo(round);
+            assertThat(orders.holds()).isTrue();
+        }
+    }
+
+    @Test
+    void aRegistryLockThatExpiresFailsTheOpenTransactionButNoLaterOne() {
+        TransactionTemplate separate =
+                new TransactionTemplate(Objects.requireNonNull(transaction.getTransactionManager()));
+        separate.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
+        registry.obtain(NAME).lock(LIFE);
+        assertThatThrownBy(() -> transaction.executeWithoutResult(status -> {
+                    insert(transaction);
+                    LOCKS.advance(LIFE);
+                    insert(separate);
+                }))
+                .isInstanceOf(LeaseLostException.class);
+        assertThat(payments()).isEqualTo(1);
+    }
+
+    @Test
+    void aSecondGrantDoesNotSaveTheTransactionOfAnExpiredOne() {
+        assertThatThrownBy(() -> transaction.executeWithoutResult(status -> {
+                    registry.obtain(NAME).lock(LIFE);
+                    insert(transaction);
+                    LOCKS.advance(LIFE);
+                    registry.obtain(NAME).lock(LIFE);
+                    registry.obtain(NAME).unlock();
+                }))
+                .isInstanceOf(LeaseLostException.class);
+        assertThat(payments()).isZero();
+    }
+
+    @Test
+    void aLostLockFailsEveryLaterTransactionOfItsTask() {
+        Runnable task = () -> {
+            LOCKS.lose(NAME, LossReason.EXPIRED);
+            Thread.interrupted();
+            assertThatThrownBy(() -> insert(transaction)).isInstanceOf(LeaseLostException.class);
+        };
+        assertThatThrownBy(() -> orders.around(task)).isInstanceOf(LeaseLostException.class);
+        assertThatThrownBy(() -> LOCKS.client().runLocked(NAME, lease -> task.run()))
+                .isInstanceOf(LeaseLostException.class);
+        assertThatThrownBy(() -> registry.executeLocked(NAME, task::run))
+                .isInstanceOf(ConcurrentModificationException.class);
+        assertThat(payments()).isZero();
+        insert(transaction);
+        assertThat(payments()).isEqualTo(1);
+    }
+
+    private void insert(TransactionTemplate in) {
+        in.executeWithoutResult(
+                status -> database.sql("INSERT INTO payment VALUES (1)").update());
+    }
+
+    @Test
     void aLossFailsAnAsynchronousResult() {
-        CompletableFuture<String> result = orders.later(new CompletableFuture<>());
+        CompletableFuture<String> work = new CompletableFuture<>();
+        CompletableFuture<String> result = orders.later(work);
         LOCKS.lose(NAME, LossReason.EXPIRED);
+        assertThat(work).isCompletedExceptionally();
         assertThat(result).isCompletedExceptionally();
         assertThatThrownBy(result::join).hasCauseInstanceOf(LeaseLostException.class);
     }

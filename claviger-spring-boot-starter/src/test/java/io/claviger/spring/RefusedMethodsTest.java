@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.reactivestreams.Publisher;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -66,6 +67,11 @@ class RefusedMethodsTest {
         public Future<String> returnsAFuture() {
             throw new UnsupportedOperationException();
         }
+
+        @Locked("a")
+        public Publisher<String> returnsAPublisher() {
+            throw new UnsupportedOperationException();
+        }
     }
 
     @Test
@@ -87,7 +93,7 @@ class RefusedMethodsTest {
                                                         "@Locked on RefusedMethodsTest.Mistakes." + method.getName(),
                                                         "")
                                                 .strip())));
-        assertThat(messages).hasSize(14);
+        assertThat(messages).hasSize(15);
         assertThat(messages.get("isPrivate")).contains(UNSEEN);
         assertThat(messages.get("isFinal")).contains(UNSEEN);
         assertThat(messages.get("isStatic")).contains(UNSEEN);
@@ -103,6 +109,7 @@ class RefusedMethodsTest {
         assertThat(messages.get("hasReadersAndPermits")).contains("readers and writers has no 'capacity'");
         assertThat(messages.get("cannotBeSkipped")).contains("has nothing to return");
         assertThat(messages.get("returnsAFuture")).contains("returns a Future");
+        assertThat(messages.get("returnsAPublisher")).contains("returns a Publisher");
     }
 
     private static String placeholders(String text) {

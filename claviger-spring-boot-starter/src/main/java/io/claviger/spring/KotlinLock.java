@@ -1,0 +1,100 @@
+package io.claviger.spring;
+
+import io.claviger.DistributedLock;
+import java.lang.reflect.Method;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import kotlin.Unit;
+import kotlin.coroutines.AbstractCoroutineContextElement;
+import kotlin.coroutines.Continuation;
+import kotlin.coroutines.CoroutineContext;
+import kotlin.jvm.JvmClassMappingKt;
+import kotlin.reflect.KFunction;
+import kotlin.reflect.jvm.ReflectJvmMapping;
+import kotlinx.coroutines.Job;
+import kotlinx.coroutines.ThreadContextElement;
+import kotlinx.coroutines.flow.Flow;
+import kotlinx.coroutines.reactive.ReactiveFlowKt;
+import kotlinx.coroutines.reactor.ReactorFlowKt;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+
+/**
+ * Locks Kotlin's suspend functions and flows as publishers. Used only if kotlinx-coroutines-reactor is on the class
+ * path. Spring then runs a suspend function as a {@code Mono}, and awaits the {@code Mono} that an interceptor returns.
+ */
+final class KotlinLock {
+    private KotlinLock() {}
+
+    static Object suspending(LockedMethod method, DistributedLock lock, ProxyMethodInvocation call) {
+        return ReactiveLock.mono(method, lock, work -> {
+            @Nullable Object[] arguments = call.getArguments().clone();
+            int last = arguments.length - 1;
+            Continuation<?> caller = (Continuation<?>) Objects.requireNonNull(arguments[last]);
+            arguments[last] = new ContextOnly(caller.getContext().plus(new Coroutines(work)));
+            return call.invocableClone(arguments).proceed();
+        });
+    }
+
+    @SuppressWarnings("unchecked") // The elements are only passed on.
+    static Object flow(LockedMethod method, DistributedLock lock, ProxyMethodInvocation call) {
+        return ReactiveFlowKt.asFlow(ReactiveLock.flux(method, lock, work -> {
+            Object flow = Objects.requireNonNull(call.invocableClone().proceed(), "the method has returned no flow");
+            return ReactorFlowKt.asFlux((Flow<Object>) flow, new Coroutines(work));
+        }));
+    }
+
+    /** Returns whether the caller of a suspend function accepts null as its result. */
+    static boolean acceptsNull(Method method) {
+        KFunction<?> function = ReflectJvmMapping.getKotlinFunction(method);
+        return function == null
+                || function.getReturnType().isMarkedNullable()
+                || JvmClassMappingKt.getKotlinClass(Unit.class)
+                        .equals(function.getReturnType().getClassifier());
+    }
+
+    /** The last argument of a suspend function. Spring starts a coroutine of its own, and takes only the context. */
+    private record ContextOnly(CoroutineContext context) implements Continuation<Object> {
+        @Override
+        public CoroutineContext getContext() {
+            return context;
+        }
+
+        @Override
+        public void resumeWith(Object result) {
+            throw new IllegalStateException("a suspend function with @Locked was called without Spring's coroutine");
+        }
+    }
+
+    /** Counts each coroutine as a part of the work until it is complete. A cancelled one runs until it next suspends. */
+    private static final class Coroutines extends AbstractCoroutineContextElement
+            implements ThreadContextElement<Unit> {
+        private static final CoroutineContext.Key<Coroutines> KEY = new CoroutineContext.Key<>() {};
+
+        private final ReactiveWork work;
+        private final Set<Job> running = ConcurrentHashMap.newKeySet();
+
+        Coroutines(ReactiveWork work) {
+            super(KEY);
+            this.work = work;
+        }
+
+        @Override
+        public Unit updateThreadContext(CoroutineContext context) {
+            Job job = context.get(Job.Key);
+            if (job != null && !running.contains(job) && work.enter()) {
+                running.add(job);
+                job.invokeOnCompletion(failure -> {
+                    running.remove(job);
+                    work.leave();
+                    return Unit.INSTANCE;
+                });
+            }
+            return Unit.INSTANCE;
+        }
+
+        @Override
+        public void restoreThreadContext(CoroutineContext context, Unit before) {}
+    }
+}

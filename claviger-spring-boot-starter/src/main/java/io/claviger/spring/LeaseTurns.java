@@ -1,0 +1,97 @@
+package io.claviger.spring;
+
+import io.claviger.DistributedLock;
+import io.claviger.Lease;
+import io.claviger.spi.Callbacks;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * The leases on one name that a reactive transaction or an enclosing call holds, and that no inner call uses now. A
+ * request for such a lease would wait forever. Inner calls can run in parallel, so they take turns. Thread-safe.
+ */
+final class LeaseTurns {
+    private record Waiter(LockedMethod method, CompletableFuture<Optional<SharedLease>> turn) {}
+
+    private final Queue<SharedLease> idle = new ConcurrentLinkedQueue<>();
+    private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+
+    /**
+     * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the time limit of
+     * the method has passed. Cancelling the future withdraws the request.
+     */
+    CompletableFuture<Optional<SharedLease>> take(LockedMethod method, DistributedLock lock) {
+        CompletableFuture<Optional<SharedLease>> turn = new CompletableFuture<>();
+        Waiter waiter = new Waiter(method, turn);
+        waiters.add(waiter);
+        turn.whenComplete((shared, failure) -> waiters.remove(waiter));
+        serve(waiter);
+        if (!turn.isDone()) {
+            try {
+                request(waiter, lock);
+            } catch (RuntimeException refused) {
+                turn.completeExceptionally(refused);
+            }
+        }
+        return turn;
+    }
+
+    private static void request(Waiter waiter, DistributedLock lock) {
+        CompletableFuture<?> request;
+        if (waiter.method.maxWait().isPresent()) {
+            CompletableFuture<Optional<Lease>> limited =
+                    lock.acquireAsync(waiter.method.maxWait().get());
+            limited.thenAccept(lease -> answer(waiter, lease));
+            request = limited;
+        } else {
+            CompletableFuture<Lease> unlimited = lock.acquireAsync();
+            unlimited.thenAccept(lease -> answer(waiter, Optional.of(lease)));
+            request = unlimited;
+        }
+        request.whenComplete((lease, failure) -> {
+            if (failure != null) {
+                waiter.turn.completeExceptionally(failure);
+            }
+        });
+        waiter.turn.whenComplete((shared, failure) -> request.cancel(true));
+    }
+
+    private static void answer(Waiter waiter, Optional<Lease> granted) {
+        if (!waiter.turn.complete(granted.map(lease -> new SharedLease(lease, waiter.method.mode())))) {
+            granted.ifPresent(Lease::closeUnused);
+        }
+    }
+
+    /** Offers a lease to the next call, for as long as it has a share. */
+    void offer(SharedLease shared) {
+        idle.add(shared);
+        if (!waiters.isEmpty()) {
+            // In this thread, a long queue of calls would fill the stack.
+            Callbacks.defaultExecutor().execute(() -> waiters.forEach(this::serve));
+        }
+    }
+
+    private void serve(Waiter waiter) {
+        idle.removeIf(shared -> !shared.isShared());
+        for (SharedLease shared : List.copyOf(idle)) {
+            try {
+                shared.checkMode(waiter.method.mode());
+            } catch (IllegalStateException otherMode) {
+                waiter.turn.completeExceptionally(otherMode);
+            }
+            if (waiter.turn.isDone()) {
+                return;
+            }
+            if (waiter.method.isCoveredBy(shared.lease())
+                    && idle.remove(shared)
+                    && shared.share()
+                    && !waiter.turn.complete(Optional.of(shared))) {
+                offer(shared);
+                shared.closeAsync();
+            }
+        }
+    }
+}

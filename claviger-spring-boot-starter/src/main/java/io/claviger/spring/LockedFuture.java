@@ -1,0 +1,84 @@
+package io.claviger.spring;
+
+import io.claviger.Lease;
+import io.claviger.LeaseLostException;
+import io.claviger.LossReason;
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.LockedRun;
+import java.lang.reflect.Modifier;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+
+/**
+ * Holds a lock until the future of a method is complete. The caller gets another future, because completing or
+ * cancelling a future does not stop its work.
+ */
+final class LockedFuture {
+    private LockedFuture() {}
+
+    /**
+     * Takes over a share of a lease, and gives it up when the work is complete.
+     *
+     * @param type the return type of the method
+     * @return the future for the caller, which completes after that. It is the work itself if no other future has
+     *     the return type
+     */
+    static CompletionStage<?> follow(CompletionStage<?> work, SharedLease shared, Class<?> type) {
+        CompletableFuture<Object> result = newFuture(work, type);
+        boolean fits = type.isInstance(result);
+        Lease lease = shared.lease();
+        Runnable stopListening = shared.onLost(reason -> {
+            LeaseLostException lost = new LeaseLostException(lease.name(), reason);
+            // The failure tells the work to stop, but hides its end. A revocation waits for that end.
+            if (reason != LossReason.REVOKED || !fits) {
+                Callbacks.runHere(() -> work.toCompletableFuture().completeExceptionally(lost));
+            }
+            result.completeExceptionally(lost);
+        });
+        work.whenComplete((value, failure) -> {
+            stopListening.run();
+            Throwable reported = lossOr(lease, failure);
+            Callbacks.runHere(shared::close);
+            if (reported == null) {
+                result.complete(value);
+            } else {
+                result.completeExceptionally(reported);
+            }
+        });
+        return fits ? result : work;
+    }
+
+    private static @Nullable Throwable lossOr(Lease lease, @Nullable Throwable failure) {
+        try {
+            LockedRun.throwIfLost(lease);
+            return failure;
+        } catch (LeaseLostException lost) {
+            return lost;
+        }
+    }
+
+    /** Returns an incomplete future. If the caller may rely on a subclass, it has that class where possible. */
+    @SuppressWarnings("unchecked") // The future is new, and gets the value of the work.
+    private static CompletableFuture<Object> newFuture(CompletionStage<?> work, Class<?> type) {
+        Class<?> actual = work.getClass();
+        if (type == CompletableFuture.class
+                || type == CompletionStage.class
+                || actual.getName().startsWith("java.")
+                || !(work instanceof CompletableFuture<?> future)) {
+            return new CompletableFuture<>();
+        }
+        CompletableFuture<Object> stage = future.newIncompleteFuture();
+        return actual.isInstance(stage) || !isStateless(actual)
+                ? stage
+                : (CompletableFuture<Object>) BeanUtils.instantiateClass(actual);
+    }
+
+    private static boolean isStateless(Class<?> future) {
+        return future.getSuperclass() == CompletableFuture.class
+                && Arrays.stream(future.getDeclaredConstructors()).anyMatch(made -> made.getParameterCount() == 0)
+                && Arrays.stream(future.getDeclaredFields()).allMatch(field -> Modifier.isStatic(field.getModifiers()));
+    }
+}

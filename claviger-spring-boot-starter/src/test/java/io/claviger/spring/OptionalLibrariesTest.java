@@ -1,0 +1,102 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.LockClient;
+import java.io.File;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import kotlin.coroutines.Continuation;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.BeanUtils;
+import org.springframework.context.ConfigurableApplicationContext;
+import reactor.core.publisher.Mono;
+
+/** Runs locked methods in class loaders that lack optional libraries. */
+class OptionalLibrariesTest {
+    static class Futures implements Supplier<String> {
+        @Locked("a")
+        public CompletableFuture<String> run() {
+            return CompletableFuture.completedFuture("ran");
+        }
+
+        @Override
+        public String get() {
+            try (ConfigurableApplicationContext context = start(Futures.class)) {
+                return context.getBean(Futures.class).run().join();
+            }
+        }
+    }
+
+    static class Publishers implements Supplier<String> {
+        @Locked("a")
+        public Mono<String> run() {
+            return Mono.just("ran");
+        }
+
+        @Override
+        public String get() {
+            try (ConfigurableApplicationContext context = start(Publishers.class)) {
+                return context.getBean(Publishers.class).run().blockOptional().orElseThrow();
+            }
+        }
+    }
+
+    static class Suspending implements Supplier<String> {
+        @Locked("a")
+        public Object run(Continuation<Object> rest) {
+            return "ran";
+        }
+
+        @Override
+        public String get() {
+            start(Suspending.class).close();
+            return "started";
+        }
+    }
+
+    static ConfigurableApplicationContext start(Class<?> bean) {
+        return LockedBeans.start(LockClient.connect("local:"), bean);
+    }
+
+    @Test
+    void aFutureNeedsNoOptionalLibrary() throws Exception {
+        assertThat(without("reactor-|reactive-|spring-tx|kotlin", Futures.class))
+                .isEqualTo("ran");
+    }
+
+    @Test
+    void aMonoNeedsOnlyReactor() throws Exception {
+        assertThat(without("spring-tx|kotlin", Publishers.class)).isEqualTo("ran");
+    }
+
+    @Test
+    void aSuspendFunctionNamesTheLibrariesThatItLacks() {
+        assertThatThrownBy(() -> without("kotlinx-", Suspending.class))
+                .rootCause()
+                .hasMessageContaining("Suspending.run is a suspend function");
+    }
+
+    private static Object without(String jars, Class<? extends Supplier<String>> program) throws Exception {
+        List<URL> path = new ArrayList<>();
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            File file = new File(entry);
+            if (!entry.isEmpty() && !file.getName().matches("(spring-integration|" + jars + ").*")) {
+                path.add(file.toURI().toURL());
+            }
+        }
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (URLClassLoader loader =
+                new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+            Thread.currentThread().setContextClassLoader(loader);
+            return ((Supplier<?>) BeanUtils.instantiateClass(loader.loadClass(program.getName()))).get();
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
+        }
+    }
+}
