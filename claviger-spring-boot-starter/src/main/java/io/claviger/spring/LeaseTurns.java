@@ -14,7 +14,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * request for such a lease would wait forever. Inner calls can run in parallel, so they take turns. Thread-safe.
  */
 final class LeaseTurns {
-    private record Waiter(LockedMethod method, CompletableFuture<Optional<SharedLease>> turn) {}
+    private record Waiter(
+            LockedMethod method, CompletableFuture<Optional<SharedLease>> turn, CompletableFuture<Void> withdrawn) {}
 
     private final Queue<SharedLease> idle = new ConcurrentLinkedQueue<>();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
@@ -25,9 +26,12 @@ final class LeaseTurns {
      */
     CompletableFuture<Optional<SharedLease>> take(LockedMethod method, DistributedLock lock) {
         CompletableFuture<Optional<SharedLease>> turn = new CompletableFuture<>();
-        Waiter waiter = new Waiter(method, turn);
+        Waiter waiter = new Waiter(method, turn, new CompletableFuture<>());
         waiters.add(waiter);
-        turn.whenComplete((shared, failure) -> waiters.remove(waiter));
+        turn.whenComplete((shared, failure) -> {
+            waiters.remove(waiter);
+            waiter.withdrawn.complete(null);
+        });
         serve(waiter);
         if (!turn.isDone()) {
             try {
@@ -52,11 +56,11 @@ final class LeaseTurns {
             request = unlimited;
         }
         request.whenComplete((lease, failure) -> {
-            if (failure != null) {
+            if (failure != null && !waiter.withdrawn.isDone()) {
                 waiter.turn.completeExceptionally(failure);
             }
         });
-        waiter.turn.whenComplete((shared, failure) -> request.cancel(true));
+        waiter.withdrawn.thenRun(() -> request.cancel(true));
     }
 
     private static void answer(Waiter waiter, Optional<Lease> granted) {
@@ -75,23 +79,34 @@ final class LeaseTurns {
     }
 
     private void serve(Waiter waiter) {
+        try {
+            reserve(waiter).ifPresent(shared -> {
+                // First, so that the request is gone when the call has ended.
+                waiter.withdrawn.complete(null);
+                if (!waiter.turn.complete(Optional.of(shared))) {
+                    offer(shared);
+                    shared.closeAsync();
+                }
+            });
+        } catch (IllegalStateException otherMode) {
+            waiter.turn.completeExceptionally(otherMode);
+        }
+    }
+
+    /** Takes a share for a waiter that no other thread has served. A needless share would delay the release. */
+    private synchronized Optional<SharedLease> reserve(Waiter waiter) {
         idle.removeIf(shared -> !shared.isShared());
+        if (idle.isEmpty() || !waiters.contains(waiter)) {
+            return Optional.empty();
+        }
         for (SharedLease shared : List.copyOf(idle)) {
-            try {
-                shared.checkMode(waiter.method.mode());
-            } catch (IllegalStateException otherMode) {
-                waiter.turn.completeExceptionally(otherMode);
-            }
-            if (waiter.turn.isDone()) {
-                return;
-            }
-            if (waiter.method.isCoveredBy(shared.lease())
-                    && idle.remove(shared)
-                    && shared.share()
-                    && !waiter.turn.complete(Optional.of(shared))) {
-                offer(shared);
-                shared.closeAsync();
+            shared.checkMode(waiter.method.mode());
+            if (waiter.method.isCoveredBy(shared.lease()) && shared.share()) {
+                idle.remove(shared);
+                waiters.remove(waiter);
+                return Optional.of(shared);
             }
         }
+        return Optional.empty();
     }
 }

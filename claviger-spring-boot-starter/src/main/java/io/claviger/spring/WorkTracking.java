@@ -184,20 +184,32 @@ final class WorkTracking {
             });
         }
 
-        /** Cancelling a future would not stop its work, but hide its end. So the lock waits for the future instead. */
+        @Override
+        public void onNext(Object value) {
+            if (muted) {
+                Operators.onDiscard(value, currentContext());
+            } else {
+                super.onNext(value);
+            }
+        }
+
         @Override
         public void cancel() {
             ReactiveWork work = ReactiveWork.of(currentContext()).orElseThrow();
-            CompletionStage<?> future = work.isCancelled() ? futureOf(operator) : null;
-            if (future == null || future instanceof GrantFuture || !work.enter()) {
+            if (!work.isCancelled()) {
                 super.cancel();
                 return;
             }
+            // Some operators still send a value after a cancellation. It would start code without the lock.
             muted = true;
-            future.whenComplete((value, failure) -> {
-                Operators.onDiscard(value, currentContext());
-                work.leave();
-            });
+            CompletionStage<?> future = futureOf(operator);
+            if (future == null || future instanceof GrantFuture || !work.enter()) {
+                super.cancel();
+            } else {
+                // Cancelling the future would not stop its work, but hide its end.
+                future.whenComplete((value, failure) -> work.leave());
+                request(1);
+            }
         }
 
         /** Returns the future of {@code Mono.fromFuture}; null for other operators. */

@@ -34,10 +34,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscriber;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
 import reactor.core.scheduler.Schedulers;
 
 /** Tests each kind of asynchronous result with each thing that its caller can do, at each moment. */
@@ -301,6 +304,25 @@ class LockFollowsWorkTest {
         begun.join();
         subscription.dispose();
         cancelled.join();
+    }
+
+    @Test
+    void S16_aValueThatCrossesTheCancellationStartsNoWork() throws InterruptedException {
+        Call call = new Call();
+        call.gate.complete("done");
+        CompletableFuture<Subscriber<? super Integer>> subscribed = new CompletableFuture<>();
+        Publisher<Integer> late = subscriber -> {
+            subscriber.onSubscribe(Operators.emptySubscription());
+            subscribed.complete(subscriber);
+        };
+        Flux<String> work =
+                Flux.from(late).hide().subscribeOn(Schedulers.boundedElastic()).map(one -> call.work());
+        Disposable subscription = orders.flux(() -> work).subscribe();
+        subscribed.join();
+        subscription.dispose();
+        client.lock(NAME).acquire().release();
+        subscribed.join().onNext(1);
+        assertThat(call.begun).isNotDone();
     }
 
     @Test

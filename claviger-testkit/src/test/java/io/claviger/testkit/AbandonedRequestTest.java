@@ -108,7 +108,7 @@ class AbandonedRequestTest {
                 .acquireAsync()
                 .handle((leases, failure) ->
                         failure != null && other.holders("a").isEmpty());
-        other.semaphore("c", 2).tryAcquire().orElseThrow();
+        assertThat(other.semaphore("c", 2).tryAcquire()).isPresent();
         holder.close();
         assertThat(free).isCompletedWithValue(true);
     }
