@@ -149,6 +149,10 @@
     <profile>
       <!-- Kotlin's compiler is large and slow, so only this profile compiles and runs the tests in Kotlin. -->
       <id>full</id>
+      <properties>
+        <!-- A daemon would outlive the build. -->
+        <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
+      </properties>
       <build>
         <plugins>
           <plugin>
