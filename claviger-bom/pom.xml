@@ -202,6 +202,7 @@
                 <exclude>io/claviger/spi/AddressOptions.java</exclude>
                 <exclude>io/claviger/spi/Callbacks.java</exclude>
                 <exclude>io/claviger/spi/CallerDriven.java</exclude>
+                <exclude>io/claviger/spi/GrantFuture.java</exclude>
                 <exclude>io/claviger/spi/HandOffText.java</exclude>
                 <exclude>io/claviger/spi/LockedRun.java</exclude>
                 <exclude>io/claviger/spi/Refusals.java</exclude>

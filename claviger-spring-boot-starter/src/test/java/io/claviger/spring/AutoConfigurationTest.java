@@ -87,7 +87,7 @@ class AutoConfigurationTest {
         shop.withPropertyValues("claviger.fence=true")
                 .run(context -> assertThatThrownBy(() -> selectUnderLock(context))
                         .rootCause()
-                        .hasMessageContaining("refused: a statement under lock 'a', token"));
+                        .hasMessage("a fenced data source works with PostgreSQL, MariaDB and MySQL, but this is H2"));
         shop.withPropertyValues("claviger.fence=true")
                 .withClassLoader(new FilteredClassLoader("io.claviger.fence"))
                 .run(
