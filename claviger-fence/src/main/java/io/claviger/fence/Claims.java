@@ -15,7 +15,7 @@ final class Claims {
      *
      * @param database distinguishes the databases behind a data source that routes
      */
-    record Claim(String database, Fence fence, FenceTable.RowLock lock, FencedTransaction owner, Thread thread) {}
+    record Claim(String database, Fence fence, FenceTable.RowLock lock, Claimant owner, Thread thread) {}
 
     private record Token(String database, Fence fence) {}
 
@@ -34,7 +34,7 @@ final class Claims {
         open.remove(claim);
     }
 
-    void removeAll(FencedTransaction owner) {
+    void removeAll(Claimant owner) {
         open.removeIf(claim -> claim.owner() == owner);
     }
 
@@ -42,7 +42,7 @@ final class Claims {
      * Returns the claims of a lock that a transaction must not wait for: its own, and those of the current thread.
      * Another transaction with an older token is an earlier holder, even in this thread.
      */
-    List<Claim> near(FencedTransaction transaction, String database, Fence fence) {
+    List<Claim> near(Claimant transaction, String database, Fence fence) {
         return open.stream()
                 .filter(claim -> claim.fence().name().equals(fence.name()))
                 .filter(claim -> claim.owner() == transaction

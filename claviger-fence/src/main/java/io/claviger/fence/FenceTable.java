@@ -13,7 +13,11 @@ import java.sql.Statement;
 import java.util.Optional;
 import java.util.Set;
 
-/** The table {@code claviger_fence}, which has the greatest token of each name. */
+/**
+ * The table {@code claviger_fence}, which has the greatest token of each name.
+ *
+ * <p>Queries have a {@code LIMIT}, which overrides the session's {@code sql_select_limit} on MariaDB and MySQL.
+ */
 final class FenceTable {
     static final String NAME = "claviger_fence";
 
@@ -33,8 +37,9 @@ final class FenceTable {
      * @param id on PostgreSQL, the key of an advisory lock that begins and ends with the lock of the row. On MariaDB
      *     and MySQL, the id of the connection
      * @param table on MariaDB and MySQL with its database, since the connection may switch to another one
+     * @param gate the key of the row's {@link CommitGate}
      */
-    record RowLock(long id, String table) {}
+    record RowLock(long id, String table, long gate) {}
 
     private FenceTable() {}
 
@@ -50,6 +55,10 @@ final class FenceTable {
                     "a fenced data source works with PostgreSQL, MariaDB and MySQL, but this is " + product);
         }
         return product.equals("PostgreSQL");
+    }
+
+    static long newLockId() {
+        return KEYS.nextLong() & Long.MAX_VALUE;
     }
 
     static SQLException needsTransaction(Fence fence) {
@@ -142,7 +151,8 @@ final class FenceTable {
      * @throws StaleTokenException if it is greater
      */
     static boolean compare(Connection connection, Fence fence) throws SQLException {
-        try (PreparedStatement read = connection.prepareStatement("SELECT token FROM " + NAME + " WHERE name = ?")) {
+        try (PreparedStatement read =
+                connection.prepareStatement("SELECT token FROM " + NAME + " WHERE name = ? LIMIT 1")) {
             read.setString(1, fence.name());
             try (ResultSet row = read.executeQuery()) {
                 return row.next() && check(fence, row);
@@ -162,7 +172,7 @@ final class FenceTable {
                         ? "SELECT 1 FROM pg_catalog.pg_locks WHERE locktype = 'advisory' AND objsubid = 1"
                                 + " AND ((classid::bigint << 32) | objid::bigint) = ?"
                         : "SELECT 1 FROM information_schema.processlist"
-                                + " WHERE id = ? AND id <> CONNECTION_ID() AND command <> 'Killed'")) {
+                                + " WHERE id = ? AND id <> CONNECTION_ID() AND command <> 'Killed' LIMIT 1")) {
             read.setLong(1, lock.id());
             try (ResultSet row = read.executeQuery()) {
                 return row.next();
@@ -179,7 +189,8 @@ final class FenceTable {
     static boolean claimAgain(Connection connection, RowLock lock, Fence fence, int timeoutSeconds)
             throws SQLException {
         try {
-            if (lockOnMySql(connection, lock.table(), fence, timeoutSeconds).isEmpty()) {
+            if (lockOnMySql(connection, lock.table(), fence, false, timeoutSeconds)
+                    .isEmpty()) {
                 write(connection, lock.table(), fence, timeoutSeconds);
             }
             return true;
@@ -204,10 +215,11 @@ final class FenceTable {
 
     private static RowLock writeOnPostgres(Connection connection, String table, Fence fence, int timeoutSeconds)
             throws SQLException {
-        long key = KEYS.nextLong() & Long.MAX_VALUE;
+        long key = newLockId();
+        RowLock lock;
         try (PreparedStatement claim = connection.prepareStatement("INSERT INTO " + table + " AS f (name, token)"
                 + " VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET token = GREATEST(f.token, EXCLUDED.token)"
-                + " RETURNING token, pg_advisory_xact_lock_shared(?)")) {
+                + " RETURNING token, pg_advisory_xact_lock_shared(?), '" + table + "'::regclass::oid::bigint")) {
             claim.setQueryTimeout(timeoutSeconds);
             claim.setString(1, fence.name());
             claim.setLong(2, fence.token().value());
@@ -215,9 +227,12 @@ final class FenceTable {
             try (ResultSet row = claim.executeQuery()) {
                 row.next();
                 check(fence, row);
+                // Each schema can have a table of its own.
+                lock = new RowLock(key, table, CommitGate.key(fence) ^ row.getLong(3));
             }
         }
-        return new RowLock(key, table);
+        CommitGate.pass(connection, lock, fence, timeoutSeconds);
+        return lock;
     }
 
     private static RowLock writeOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
@@ -230,19 +245,25 @@ final class FenceTable {
             claim.setLong(3, fence.token().value());
             claim.executeUpdate();
         }
-        return lockOnMySql(connection, table, fence, timeoutSeconds)
+        return lockOnMySql(connection, table, fence, true, timeoutSeconds)
                 .orElseThrow(() -> new SQLNonTransientException("the table " + NAME + " has not kept the row of "
                         + fence + ". Use a shorter name, or widen the column name"));
     }
 
-    /** Locks the row; empty if it lacks the token. */
-    private static Optional<RowLock> lockOnMySql(Connection connection, String table, Fence fence, int timeoutSeconds)
-            throws SQLException {
+    /**
+     * Locks the row; empty if it lacks the token.
+     *
+     * @param written whether the claim is new. A repeated one must not wait at the gate for its own inner transaction
+     */
+    private static Optional<RowLock> lockOnMySql(
+            Connection connection, String table, Fence fence, boolean written, int timeoutSeconds) throws SQLException {
+        long gate = CommitGate.key(fence);
         // Without FOR UPDATE, this would read the state at the start of the transaction.
         try (PreparedStatement read = connection.prepareStatement("SELECT token, @@autocommit, CONNECTION_ID(),"
-                + " DATABASE() FROM " + table + " WHERE name = ? FOR UPDATE")) {
+                + " DATABASE(), IS_USED_LOCK(?) FROM " + table + " WHERE name = ? LIMIT 1 FOR UPDATE")) {
             read.setQueryTimeout(timeoutSeconds);
-            read.setString(1, fence.name());
+            read.setString(1, CommitGate.lockName(gate));
+            read.setString(2, fence.name());
             try (ResultSet row = read.executeQuery()) {
                 if (!row.next() || !check(fence, row)) {
                     return Optional.empty();
@@ -252,7 +273,11 @@ final class FenceTable {
                     throw needsTransaction(fence);
                 }
                 String database = String.valueOf(row.getString(4)).replace("`", "``");
-                return Optional.of(new RowLock(row.getLong(3), "`" + database + "`." + NAME));
+                RowLock lock = new RowLock(row.getLong(3), "`" + database + "`." + NAME, gate);
+                if (written && row.getObject(5) != null) {
+                    CommitGate.pass(connection, lock, fence, timeoutSeconds);
+                }
+                return Optional.of(lock);
             }
         }
     }

@@ -57,6 +57,7 @@ final class FencedConnection implements InvocationHandler {
                 call(connection, method, arguments);
                 if (first == null) {
                     transaction.ended(true);
+                    transaction.afterCall();
                     commitOwedTokens();
                 } else {
                     transaction.rolledBackTo(first);
@@ -92,13 +93,17 @@ final class FencedConnection implements InvocationHandler {
     }
 
     private void commit(Method method, Object @Nullable [] arguments) throws Throwable {
-        transaction.confirm(0);
-        boolean done = false;
         try {
-            call(connection, method, arguments);
-            done = true;
+            transaction.beforeCommit();
+            boolean done = false;
+            try {
+                call(connection, method, arguments);
+                done = true;
+            } finally {
+                transaction.ended(done);
+            }
         } finally {
-            transaction.ended(done);
+            transaction.afterCall();
         }
     }
 
@@ -124,6 +129,10 @@ final class FencedConnection implements InvocationHandler {
 
     private void close(Method method, Object @Nullable [] arguments) throws Throwable {
         transaction.ended(false);
+        // An abort may come from another thread, and must not wait for a statement.
+        if (method.getName().equals("close")) {
+            transaction.beforeClose();
+        }
         try {
             call(connection, method, arguments);
         } finally {
@@ -212,16 +221,20 @@ final class FencedConnection implements InvocationHandler {
             boolean isBatch = name.endsWith("Batch");
             List<String> texts = new ArrayList<>(isBatch ? batch : List.of());
             texts.add(sql);
-            // Here and not when it is prepared: a prepared statement may run in many transactions.
-            SqlText text = before(texts, statement);
-            if (isBatch) {
-                batch.clear();
+            try {
+                // Here and not when it is prepared: a prepared statement may run in many transactions.
+                SqlText text = before(texts, statement);
+                if (isBatch) {
+                    batch.clear();
+                }
+                Object result = call(statement, method, arguments);
+                if (text != null) {
+                    transaction.afterStatement(text);
+                }
+                return wrapped(result, method, self, wrapper, "");
+            } finally {
+                transaction.afterCall();
             }
-            Object result = call(statement, method, arguments);
-            if (text != null) {
-                transaction.afterStatement(text);
-            }
-            return wrapped(result, method, self, wrapper, "");
         });
     }
 

@@ -27,7 +27,8 @@ final class SqlText {
             Pattern.compile("(?i)\\(|/\\*M?!|\\b(AUTOCOMMIT|PASSWORD|STATEMENT|ROLE|FOR)\\b");
     private static final Pattern ONLY_BEGIN = Pattern.compile("(?i)BEGIN(\\s+WORK)?\\s*");
     private static final Pattern ONLY_END = Pattern.compile("(?i)(COMMIT|ROLLBACK)\\s*");
-    private static final Pattern ONE_VARIABLE = Pattern.compile("(?i)SELECT\\s+@@[\\w.]+\\s*");
+    private static final Pattern SESSION_STATE =
+            Pattern.compile("(?i)SELECT\\s+(@@[\\w.]+|(ROW_COUNT|FOUND_ROWS)\\(\\s*\\))(\\s+AS\\s+\\w+)?\\s*");
 
     private enum Kind {
         /** Neither reads nor writes data, and keeps the transaction. */
@@ -141,7 +142,7 @@ final class SqlText {
     /** On MariaDB and MySQL, many statements commit implicitly, so an unknown one is assumed to. */
     private static Kind onMySql(String sql) {
         return switch (firstWord(sql)) {
-            case "SELECT" -> ONE_VARIABLE.matcher(sql).matches() ? Kind.PASSIVE : Kind.WORK;
+            case "SELECT" -> SESSION_STATE.matcher(sql).matches() ? Kind.PASSIVE : Kind.WORK;
             case "INSERT", "UPDATE", "DELETE", "REPLACE", "VALUES", "WITH", "TABLE", "DO" -> Kind.WORK;
             case "SET" -> MORE_THAN_A_SETTING.matcher(sql).find() ? Kind.WORK_AND_COMMIT : setting(sql);
             case "SHOW", "GET", "USE", "SAVEPOINT", "RELEASE" -> Kind.PASSIVE;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 
 /** The cases that MariaDB and MySQL have in common. */
-abstract class MySqlFamilyContract extends DroppedClaimsContract {
+abstract class MySqlFamilyContract extends InnerCommitContract {
     /** Returns the options with which the driver replaces a lost connection by itself. */
     abstract String reconnecting();
 
@@ -27,6 +27,21 @@ abstract class MySqlFamilyContract extends DroppedClaimsContract {
     @Override
     final String severalStatements() {
         return "&allowMultiQueries=true";
+    }
+
+    @Override
+    final String countWaiters() {
+        return "SELECT count(*) FROM information_schema.processlist WHERE state = 'User lock'";
+    }
+
+    @Override
+    final String countAdvisoryLocks() {
+        return "SELECT count(IS_USED_LOCK('claviger_fence_bd02ec5ba98610c9'))";
+    }
+
+    @Override
+    final String shortLockTimeout() {
+        return "SET innodb_lock_wait_timeout = 1";
     }
 
     @Override
@@ -89,6 +104,11 @@ abstract class MySqlFamilyContract extends DroppedClaimsContract {
                 sql(WRITE, "USE mysql", "SELECT 1"),
                 sql("XA START 'x'", WRITE, "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'"),
                 sql("START TRANSACTION WITH CONSISTENT SNAPSHOT", WRITE),
+                sql("SET sql_select_limit = 0", WRITE),
+                use("ROW_COUNT after a text that may commit", connection -> {
+                    run(connection, WRITE + " AND 'a; b' <> ''");
+                    assertThat(number(connection, "SELECT ROW_COUNT()")).isEqualTo(1);
+                }),
                 use("ROW_COUNT", connection -> {
                     run(connection, WRITE);
                     assertThat(number(connection, "SELECT ROW_COUNT()")).isEqualTo(1);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class PostgresE2eTest extends DroppedClaimsContract {
+class PostgresE2eTest extends InnerCommitContract {
     @Override
     Database start() {
         return new Database("postgresql");
@@ -23,6 +23,21 @@ class PostgresE2eTest extends DroppedClaimsContract {
     @Override
     String severalStatements() {
         return "";
+    }
+
+    @Override
+    String countWaiters() {
+        return "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted";
+    }
+
+    @Override
+    String countAdvisoryLocks() {
+        return "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'";
+    }
+
+    @Override
+    String shortLockTimeout() {
+        return "SET lock_timeout = 100";
     }
 
     @Override
