@@ -148,6 +148,26 @@ class CrowdsTest extends VirtualFixture {
     }
 
     @Test
+    void leasesThatAreShortenedAfterTheGrantCountForLaterRequests() {
+        List<Lease> leases = takeAll(a.semaphore("x", 200, LONG_LEASE), 60);
+        leases.forEach(lease -> lease.renew(Duration.ofSeconds(1)));
+        assertThatThrownBy(() -> b.semaphore("x", 200, LONG_LEASE).tryAcquire())
+                .isInstanceOf(RejectedException.class)
+                .hasMessageContaining("write units a second");
+    }
+
+    @Test
+    void anAdoptedManualLeaseStillNeedsNoRenewals() {
+        LockOptions manual = LockOptions.manualLease(Duration.ofSeconds(1));
+        for (Lease lease : takeAll(a.semaphore("x", 200, manual), 60)) {
+            b.adopt(lease.handOff());
+        }
+        assertThat(a.semaphore("x", 200).tryAcquire()).isPresent();
+        passSeconds(2);
+        assertThat(a.semaphore("x", 200).permits(199).tryAcquire()).isPresent();
+    }
+
+    @Test
     void readersWithShortLeasesOrLongActorsAreRefusedSooner_butAWriterWaits() {
         LockOptions brief = LockOptions.lease(Duration.ofMillis(200));
         for (LockOptions options :
