@@ -83,7 +83,9 @@ final class ReactiveLock {
                 () -> LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactions.turns(caller, key) : new LeaseTurns());
         Consumer<SharedLease> transaction =
                 LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactions.keeper(caller) : shared -> {};
-        ReactiveWork.of(caller).filter(ReactiveWork::enter).ifPresent(outer -> released.thenRun(outer::leave));
+        ReactiveWork.of(caller)
+                .filter(outer -> outer.enterWith(work))
+                .ifPresent(outer -> released.thenRun(() -> outer.leaveWith(work)));
         CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
         predecessor().thenRun(() -> take(turns, granted));
         return Mono.fromFuture(granted, true)
@@ -242,15 +244,24 @@ final class ReactiveLock {
             });
         }
 
-        /** The work cannot end before this signal returns, so the caller's next call in it must not wait for the lock. */
+        /** The work cannot end before this signal returns, so the caller's next call in it waits only for the rest. */
         private void letCallerContinue() {
             ReactiveLock before = STOPPING.get();
             STOPPING.set(ReactiveLock.this);
-            Runnable takeBack = ThreadLocks.lend(shared);
+            Runnable takeBack = ThreadLocks.lend(shared, this::awaitRestOfWork);
             afterDelivery = () -> {
                 takeBack.run();
                 STOPPING.set(before);
             };
+        }
+
+        private void awaitRestOfWork() {
+            try {
+                work.awaitOtherRunners();
+            } catch (InterruptedException interrupted) {
+                Thread.currentThread().interrupt();
+                throw new LockBusyException("interrupted while waiting for the lock '" + lock.name() + "'");
+            }
         }
     }
 }

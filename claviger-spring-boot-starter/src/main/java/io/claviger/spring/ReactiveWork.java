@@ -1,7 +1,10 @@
 package io.claviger.spring;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import reactor.util.context.ContextView;
 
 /**
@@ -15,6 +18,9 @@ final class ReactiveWork {
 
     /** Guarded by this, like the fields below. */
     private int running;
+
+    /** The threads, futures and nested works that run parts, once for each part. */
+    private final List<Object> runners = new ArrayList<>();
 
     private boolean cancelled;
     private boolean ended;
@@ -35,6 +41,56 @@ final class ReactiveWork {
             running++;
         }
         return !ended;
+    }
+
+    /** Like {@link #enter}, for a part that a thread or a nested work runs. It ends with {@link #leaveWith}. */
+    synchronized boolean enterWith(Object runner) {
+        return enter() && runners.add(runner);
+    }
+
+    void leaveWith(Object runner) {
+        forget(runner);
+        leave();
+    }
+
+    /** Lets {@link #awaitOtherRunners} wait for a future. A cancellation may reach its operator only after that. */
+    void watch(CompletionStage<?> future) {
+        synchronized (this) {
+            runners.add(future);
+        }
+        future.whenComplete((value, failure) -> forget(future));
+    }
+
+    private synchronized void forget(Object runner) {
+        runners.remove(runner);
+        notifyAll();
+    }
+
+    /** Waits until no other thread and no future runs a part of this work, or of a nested one. */
+    void awaitOtherRunners() throws InterruptedException {
+        for (Object runner : runners()) {
+            if (runner instanceof ReactiveWork nested) {
+                nested.awaitOtherRunners();
+            }
+        }
+        Thread self = Thread.currentThread();
+        synchronized (this) {
+            // A nested work may deliver its signal in this thread, and cannot end before that.
+            while (!runners.stream()
+                    .allMatch(runner -> runner.equals(self) || runner instanceof ReactiveWork || isDone(runner))) {
+                wait();
+            }
+        }
+    }
+
+    /** A complete future may deliver its value before it is forgotten. */
+    private static boolean isDone(Object runner) {
+        return runner instanceof CompletionStage<?> future
+                && future.toCompletableFuture().isDone();
+    }
+
+    private synchronized List<Object> runners() {
+        return List.copyOf(runners);
     }
 
     void leave() {

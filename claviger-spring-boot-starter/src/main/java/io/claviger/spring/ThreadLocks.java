@@ -28,9 +28,11 @@ final class ThreadLocks {
     private static final class Held {
         private final SharedLease shared;
         private final boolean expires;
+        private final Runnable beforeSharing;
         private volatile boolean removed;
 
-        Held(SharedLease shared, boolean expires) {
+        Held(SharedLease shared, boolean expires, Runnable beforeSharing) {
+            this.beforeSharing = beforeSharing;
             this.shared = shared;
             this.expires = expires;
         }
@@ -61,6 +63,7 @@ final class ThreadLocks {
             Lease lease = held.shared.lease();
             if (lease.name().equals(name)) {
                 held.shared.checkMode(wanted);
+                held.beforeSharing.run();
                 if (!held.expires) {
                     LockedRun.throwIfLost(lease);
                 }
@@ -79,7 +82,7 @@ final class ThreadLocks {
      * @return removes the lock again. Any thread may call it
      */
     static Runnable add(SharedLease shared, boolean expires) {
-        Held held = new Held(shared, expires);
+        Held held = new Held(shared, expires, () -> {});
         Runnable remove = current().add(held);
         Runnable outdated = expires ? CurrentLeases.addWhileValid(shared.lease()) : CurrentLeases.add(shared.lease());
         return () -> {
@@ -105,10 +108,11 @@ final class ThreadLocks {
     /**
      * Lets this thread share a lock under which its transactions do not run.
      *
+     * @param awaitOthers blocks until no other thread works under the lock
      * @return ends the offer
      */
-    static Runnable lend(SharedLease shared) {
-        return current().add(new Held(shared, false));
+    static Runnable lend(SharedLease shared, Runnable awaitOthers) {
+        return current().add(new Held(shared, false, awaitOthers));
     }
 
     /** Records that a transaction begins in this thread. */

@@ -10,6 +10,7 @@ import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.CoreSubscriber;
+import reactor.core.Scannable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxOperator;
 import reactor.core.publisher.Hooks;
@@ -59,14 +60,15 @@ final class WorkTracking {
 
     /** Runs code as a part of the work in a context. If there is none, or if it has ended, the code runs all the same. */
     static void run(ContextView context, Runnable part) {
-        Optional<ReactiveWork> entered = ReactiveWork.of(context).filter(ReactiveWork::enter);
+        Thread thread = Thread.currentThread();
+        Optional<ReactiveWork> entered = ReactiveWork.of(context).filter(work -> work.enterWith(thread));
         ContextView before = MARK.get();
         MARK.set(entered.isPresent() ? context : null);
         try {
             part.run();
         } finally {
             MARK.set(before);
-            entered.ifPresent(ReactiveWork::leave);
+            entered.ifPresent(work -> work.leaveWith(thread));
         }
     }
 
@@ -95,12 +97,22 @@ final class WorkTracking {
                 public void subscribe(CoreSubscriber<? super Object> actual) {
                     subscribeTracked(mono, actual);
                 }
+
+                @Override
+                public String stepName() {
+                    return Scannable.from(mono).stepName();
+                }
             };
         }
         return new FluxOperator<Object, Object>((Flux<Object>) operator) {
             @Override
             public void subscribe(CoreSubscriber<? super Object> actual) {
                 subscribeTracked(operator, actual);
+            }
+
+            @Override
+            public String stepName() {
+                return Scannable.from(operator).stepName();
             }
         };
     }
@@ -185,6 +197,15 @@ final class WorkTracking {
         }
 
         @Override
+        public void onSubscribe(Subscription subscription) {
+            CompletionStage<?> future = futureOf(operator);
+            if (future != null) {
+                ReactiveWork.of(currentContext()).orElseThrow().watch(future);
+            }
+            super.onSubscribe(subscription);
+        }
+
+        @Override
         public void onNext(Object value) {
             if (muted) {
                 Operators.onDiscard(value, currentContext());
@@ -203,7 +224,7 @@ final class WorkTracking {
             // Some operators still send a value after a cancellation. It would start code without the lock.
             muted = true;
             CompletionStage<?> future = futureOf(operator);
-            if (future == null || future instanceof GrantFuture || !work.enter()) {
+            if (future == null || !work.enter()) {
                 super.cancel();
             } else {
                 // Cancelling the future would not stop its work, but hide its end.
@@ -212,13 +233,14 @@ final class WorkTracking {
             }
         }
 
-        /** Returns the future of {@code Mono.fromFuture}; null for other operators. */
+        /** Returns the future of {@code Mono.fromFuture}; null for other operators, and for a lock request. */
         private static @Nullable CompletionStage<?> futureOf(Publisher<?> operator) {
             Field field = ReflectionUtils.findField(operator.getClass(), null, CompletionStage.class);
             if (field == null || !field.trySetAccessible()) {
                 return null;
             }
-            return (CompletionStage<?>) ReflectionUtils.getField(field, operator);
+            Object future = ReflectionUtils.getField(field, operator);
+            return future instanceof GrantFuture ? null : (CompletionStage<?>) future;
         }
     }
 }

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -41,6 +42,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** Tests each kind of asynchronous result with each thing that its caller can do, at each moment. */
@@ -346,12 +348,65 @@ class LockFollowsWorkTest {
         assertThat(first.map(value -> orders.ifFree()).block()).isEqualTo("ran");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"task", "future", "nested"})
+    void S16_aBlockingCallAfterTheFirstValueWaitsForTheRestOfTheWork(String rest) {
+        Call first = new Call();
+        Call second = new Call();
+        second.gate.complete("done");
+        Sinks.One<String> value = Sinks.one();
+        CompletableFuture<Void> requested = new CompletableFuture<>();
+        Mono<String> slow = switch (rest) {
+            case "task" -> first.onScheduler();
+            case "future" -> Mono.fromFuture(first::inThread);
+            default -> orders.mono(first::onScheduler);
+        };
+        Flux<String> work = Flux.merge(slow, value.asMono().doOnRequest(count -> requested.complete(null)));
+        CompletableFuture<String> result = orders.flux(() -> work)
+                .next()
+                .map(one -> orders.generic(second::work))
+                .toFuture();
+        first.begun.join();
+        requested.join();
+        Thread sender = new Thread(() -> value.tryEmitValue("first"));
+        sender.start();
+        while (sender.isAlive() && sender.getState() != Thread.State.WAITING) {
+            Thread.onSpinWait();
+        }
+        first.gate.complete("done");
+        assertThat(result.join()).isEqualTo("done");
+        assertThat(faults).hasValue(0);
+    }
+
+    @Test
+    void aBlockingCallDoesNotWaitForTheFutureThatSentTheFirstValue() {
+        CompletableFuture<String> value = new CompletableFuture<>();
+        CompletableFuture<Void> requested = new CompletableFuture<>();
+        Flux<String> work =
+                Flux.merge(Mono.fromFuture(value), Mono.<String>never().doOnRequest(count -> requested.complete(null)));
+        CompletableFuture<String> result =
+                orders.flux(() -> work).next().map(one -> orders.ifFree()).toFuture();
+        requested.join();
+        value.complete("first");
+        assertThat(result.join()).isEqualTo("ran");
+    }
+
+    @Test
+    void aTimeoutOfTheApplicationNamesItsOwnOperator() {
+        Mono<?> mono = Mono.never().publishOn(Schedulers.parallel());
+        assertThatThrownBy(mono.timeout(Duration.ofMillis(1))::block).hasMessageContaining("'publishOn'");
+        assertThatThrownBy(Flux.never().publishOn(Schedulers.parallel()).timeout(Duration.ofMillis(1))::blockLast)
+                .hasMessageContaining("'publishOn'");
+    }
+
     @Test
     void aTimeoutInsideTheWorkCancelsItsFuture() {
         CompletableFuture<String> slow = new CompletableFuture<>();
-        Mono<String> late = Mono.fromFuture(slow).timeout(Duration.ofMillis(1), Mono.just("late"));
+        Sinks.One<Long> timer = Sinks.one();
+        Mono<String> late =
+                Mono.fromFuture(slow).doOnRequest(timer::tryEmitValue).timeout(timer.asMono(), Mono.just("late"));
         assertThat(orders.mono(() -> late).block()).isEqualTo("late");
-        assertThat(slow).isCancelled();
+        assertThat(slow.handle((value, failure) -> slow.isCancelled()).join()).isTrue();
     }
 
     @Test
