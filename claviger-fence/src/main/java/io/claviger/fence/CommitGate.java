@@ -111,7 +111,8 @@ final class CommitGate {
     void leave() {
         for (String name : List.copyOf(held)) {
             try (Statement release = connection.createStatement()) {
-                release.execute("DO RELEASE_LOCK('" + name + "')");
+                // With sql_select_limit = 0, MySQL evaluates neither DO nor a query without a limit.
+                release.execute("SELECT RELEASE_LOCK('" + name + "') LIMIT 1");
                 held.remove(name);
             } catch (SQLException failed) {
                 LOG.log(Level.DEBUG, "cannot release the database lock " + name, failed);

@@ -127,6 +127,20 @@ abstract class MySqlFamilyContract extends InnerCommitContract {
     }
 
     @Test
+    final void anInnerCommitLeavesNoLock_evenIfTheSessionSelectsNoRows() throws Exception {
+        DataSource source = process();
+        try (Connection outer = begin(source);
+                Connection inner = begin(source)) {
+            under("a", () -> {
+                run(outer, READ);
+                run(inner, "SET sql_select_limit = 0", WRITE);
+                inner.commit();
+            });
+            assertThat(number(outer, countAdvisoryLocks())).isZero();
+        }
+    }
+
+    @Test
     final void autoCommitBySqlIsRefused() throws Exception {
         try (Connection connection = begin(process())) {
             assertThatThrownBy(() -> under("a", () -> run(connection, "SET autocommit = 1", WRITE)))
