@@ -2,6 +2,7 @@ package io.claviger.server.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.testkit.Effort;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,6 @@ class RaftSimulationTest {
     @Test
     @Tag("full")
     void S12_confirmedEntriesSurviveEveryAccident_fromRandomSeeds() {
-        run(new SplittableRandom().nextInt(1_000_000_000), 5_000);
+        run(new SplittableRandom().nextInt(1_000_000_000), Effort.times(1_000));
     }
 }
