@@ -13,7 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a session to its servers, one after the other. The first round has no pauses; later attempts come at growing intervals.
+ * Connects a session to its servers, one after the other. The pauses between the rounds grow. A round itself has no pauses, so
+ * that a dead node does not delay the way to the new leader (L7).
  *
  * <p>The first session must open within the connect timeout. After that, the client reconnects for as long as it lives. A client that
  * connects on first use has no such timeout. If a server refuses this client, the attempts end as soon as there is no valid session left to
@@ -92,7 +93,7 @@ final class Reconnection {
             trouble = ending.message();
             cancelTimer();
             failures++;
-            delay = failures < servers.size() ? 0 : delayNanos(failures - servers.size());
+            delay = failures % servers.size() != 0 ? 0 : delayNanos(failures / servers.size() - 1);
         }
         if (ending.refused() && (first || session.leftNanos() <= 0)) {
             refusedForGood(ending.message());
@@ -193,11 +194,11 @@ final class Reconnection {
     }
 
     /**
-     * Returns the pause before the next attempt. It doubles with each failure. Half of it is random, so that the clients of a server do not
+     * Returns the pause before the next round. It doubles with each round. Half of it is random, so that the clients of a server do not
      * all return at once. The clock is the seed, so a test in virtual time can be repeated.
      */
-    private long delayNanos(int failures) {
-        long full = Math.min(MAX_DELAY_NANOS, FIRST_DELAY_NANOS << Math.min(failures, 10));
+    private long delayNanos(int round) {
+        long full = Math.min(MAX_DELAY_NANOS, FIRST_DELAY_NANOS << Math.min(round, 10));
         return full / 2 + new SplittableRandom(time.nanoTime()).nextLong(full / 2);
     }
 }

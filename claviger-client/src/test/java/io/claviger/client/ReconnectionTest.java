@@ -1,0 +1,77 @@
+package io.claviger.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.ServerAddress;
+import io.claviger.test.VirtualTime;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests when a client tries its servers while all of them are down. */
+class ReconnectionTest {
+    private static final long SECOND_NANOS = 1_000_000_000L;
+
+    private final VirtualTime time = new VirtualTime();
+    private final Map<ServerAddress, List<Long>> attempts = new HashMap<>();
+
+    /** A dead leader in the list must not delay the way to the new one. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 7})
+    void L7_eachServerIsTriedAboutOnceASecond(int count) {
+        List<ServerAddress> servers = IntStream.rangeClosed(1, count)
+                .mapToObj(port -> new ServerAddress("localhost", port))
+                .toList();
+        RemoteConfig config = RemoteConfig.builder().servers(servers).lazy(true).build();
+        new RemoteBackend(config, time, new Down()).open();
+        time.advance(Duration.ofSeconds(20));
+
+        assertThat(attempts).containsOnlyKeys(servers);
+        for (List<Long> times : attempts.values()) {
+            assertThat(times).hasSizeBetween(20, 50);
+            for (int i = 1; i < times.size(); i++) {
+                assertThat(times.get(i) - times.get(i - 1)).isLessThan(SECOND_NANOS + SECOND_NANOS / 100);
+            }
+        }
+    }
+
+    /** Fails each connection after a microsecond. */
+    private final class Down implements Connector, Connector.Stream {
+        @Override
+        public Stream open(ServerAddress server, Listener listener) {
+            attempts.computeIfAbsent(server, first -> new ArrayList<>()).add(time.nanoTime());
+            time.schedule(() -> listener.ended(new Ending(false, "connection refused")), 1_000);
+            return this;
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            task.run();
+        }
+
+        @Override
+        public boolean isOnLoop() {
+            return true;
+        }
+
+        @Override
+        public boolean isConnecting() {
+            return true;
+        }
+
+        @Override
+        public void send(ByteBuffer frame) {}
+
+        @Override
+        public void end() {}
+
+        @Override
+        public void close() {}
+    }
+}
