@@ -38,6 +38,11 @@ import org.springframework.util.ClassUtils;
 class ClavigerAutoConfiguration {
 
     @Bean
+    static EmptyProperties clavigerEmptyProperties() {
+        return new EmptyProperties();
+    }
+
+    @Bean
     static LockedPostProcessor clavigerLockedPostProcessor(
             ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans) {
         return new LockedPostProcessor(client, beans);

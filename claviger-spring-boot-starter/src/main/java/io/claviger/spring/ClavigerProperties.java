@@ -9,15 +9,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param url the address of the locks, such as claviger://lock1?ca=ca.pem, dynamodb:TABLE, or local: for tests
  * @param password the password of the server
- * @param fence whether the databases of the application refuse the transactions of earlier lock holders. True or false.
- *     This needs claviger-fence
+ * @param fence whether the databases of the application refuse the transactions of earlier lock holders. This needs
+ *     claviger-fence
  */
 @ConfigurationProperties(prefix = "claviger", ignoreUnknownFields = false)
 record ClavigerProperties(
         @DefaultValue(ClavigerProperties.DEFAULT_URL) String url,
         @Nullable String password,
-        // Text, because Spring Boot reports an empty Boolean as an unknown property.
-        @DefaultValue("false") String fence) {
+        @DefaultValue("false") Boolean fence) {
     static final String DEFAULT_URL = "claviger://localhost";
 
     ClavigerProperties {
