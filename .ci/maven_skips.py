@@ -8,8 +8,8 @@ from xml.etree import ElementTree
 
 def reason(skipped: ElementTree.Element) -> str:
     # An assumption that fails leaves a stack trace, and a disabled test a message.
-    lines = (skipped.get("message") or skipped.text or "").strip().splitlines() or ["no reason given"]
-    return lines[0].split("Exception: ", 1)[-1].removeprefix("Assumption failed: ").removeprefix("skipped: ")
+    text = (skipped.get("message") or skipped.text or "").split("Exception: ", 1)[-1].strip() or "no reason given"
+    return text.splitlines()[0].strip().removeprefix("Assumption failed: ").removeprefix("skipped: ")
 
 
 def skips(root: Path) -> Iterator[str]:
