@@ -257,7 +257,7 @@ final class Claimant {
                 .map(lock -> new Claim(database, fence, lock, this, Thread.currentThread()));
         claim.ifPresent(claims::add);
         if (claim.isEmpty() && progress == Progress.UNKNOWN && connection.isReadOnly()) {
-            // A read-only transaction has nothing to lose, whoever has started it.
+            // A read-only transaction has nothing to lose, regardless of how it was started.
             commitToken(connection, fence, timeoutSeconds);
         }
         return claim;
