@@ -1,4 +1,5 @@
 # Makes a man page from the page that 'claviger COMMAND --help-all' prints. Variables: name, date, version.
+# picocli's generator would lose the groups and the examples, and needs Asciidoctor.
 
 function text(line) {
   gsub(/\\/, "\\e", line)

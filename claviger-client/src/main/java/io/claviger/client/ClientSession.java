@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Time.</b> A heartbeat renews the session and its leases. Validity counts from the time at which the confirmed frame was sent, never
  * from the answer (S7). On a new connection, a confirmation counts only after the server has said which grants were lost meanwhile. If the
- * session's validity ends without a confirmation, the client gives up the session and opens another one.
+ * session's validity ends without a confirmation, the client gives up the session and opens another one, because its
+ * holders have already been told that their locks are lost.
  *
  * <p>The state is guarded by this object's monitor. Connections are used on the loop. Listeners are called there too, outside the monitor.
  */

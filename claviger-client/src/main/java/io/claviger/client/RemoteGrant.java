@@ -159,7 +159,10 @@ final class RemoteGrant implements Grant, ClaimHandle {
         }
     }
 
-    /** Tells the server that this client does not hold the grant any more. */
+    /**
+     * Tells the server that this client does not hold the grant any more. The server may have renewed it by a heartbeat
+     * whose answer was lost.
+     */
     private void releaseUnasked() {
         session.submit(new Command.Release(Origin.NONE, key), PendingRequest.IGNORED);
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request for a grant, until it is granted or given up. It survives connections and sessions. On a new connection it is sent again under
- * its key, in a new session under a new key.
+ * its key, in a new session under a new key, because the server may still have the old session with the old key.
  *
  * <p>The state changes under this object's monitor. Calls to the session and to user code happen outside the monitor.
  */

@@ -41,6 +41,8 @@ final class SendQueue {
     private static final long FAST_ANSWER_NANOS = 200_000;
 
     private static final int MAX_REQUESTS_PER_FRAME = 1_024;
+
+    /** A frame ends after the request that exceeds this size. With the largest value, it still fits the limit of 1 MiB. */
     private static final int MAX_BYTES_PER_FRAME = 256 * 1024;
 
     /** A buffer larger than this is replaced after use. */

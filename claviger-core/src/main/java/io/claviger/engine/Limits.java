@@ -4,7 +4,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The limits of the data that the lock machine keeps. A command that would exceed a limit is rejected. */
 public final class Limits {
-    /** The maximum number of characters in a name. */
+    /**
+     * The maximum number of characters in a name. It is high because tcpnetlock has no limit, and its tools derive names
+     * from command lines.
+     */
     public static final int MAX_NAME_LENGTH = 65_536;
 
     /** The maximum number of characters in a session's label. */

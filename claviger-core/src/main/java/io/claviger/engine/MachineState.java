@@ -19,7 +19,7 @@ final class MachineState {
 
     /**
      * The session of all grants that were handed off and not adopted yet. Clients cannot find it, attach to it or renew
-     * it.
+     * it. Because it is a session, expiry, listings and snapshots need no special case for parked grants.
      */
     final SessionState parking = withoutClient("parking");
 

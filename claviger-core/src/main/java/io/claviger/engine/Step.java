@@ -563,7 +563,10 @@ final class Step {
         return holders;
     }
 
-    /** Sends a notice of the loss to the holder, unless a revocation has already done so or the grant has no holder. */
+    /**
+     * Notifies the holder of the loss, so that it does not continue without the lock. Does nothing if a revocation has
+     * already notified it, or if the grant has no holder.
+     */
     private void tellLost(Claim claim, LossReason reason) {
         if (!claim.isRevoked() && claim.hasSession()) {
             notices.add(new Event.Lost(claim.session.id, claim.key(), claim.lock.name, claim.number, reason));

@@ -14,7 +14,7 @@ public record PutOptions(Optional<Duration> timeToLive) {
     /** The longest time to live: 36,500 days, the same as for a lease. */
     public static final Duration MAX_TIME_TO_LIVE = LockOptions.MAX_LEASE;
 
-    /** The defaults: a record has no time to live and stays until it is deleted. */
+    /** The defaults: a record has no time to live and stays until it is deleted, so no data expires by accident. */
     public static final PutOptions DEFAULT = new PutOptions(Optional.empty());
 
     /**

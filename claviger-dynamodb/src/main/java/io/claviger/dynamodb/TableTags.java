@@ -12,6 +12,9 @@ import software.amazon.awssdk.services.dynamodb.model.Tag;
 /**
  * Reads and writes the tags of tables. Tables can also be used without tags, for example if a permission is missing or
  * the service does not support them.
+ *
+ * <p>Tags identify lock tables, because any table can have a key named {@code lockKey}. They are read table by table:
+ * the tagging service that lynk uses needs another permission, and its results are delayed.
  */
 final class TableTags {
     private final TableService service;

@@ -5,7 +5,10 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import java.time.Duration;
 
-/** A lock that is handed off while its job runs. It belongs to no session, so it ends only after its time. */
+/**
+ * A lock that is handed off while its job runs. It belongs to no session, so it ends only after its time. Unlike a
+ * minimum time, that time can be extended, or shortened to {@code lockAtLeastFor}.
+ */
 final class ParkedHold implements Hold {
     private final LockClient client;
     private final Job job;

@@ -5,7 +5,10 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Command;
 import java.util.OptionalLong;
 
-/** {@code claviger kv cas}: writes a record if it still has the expected version. */
+/**
+ * {@code claviger kv cas}: writes a record if it still has the expected version. The version is an argument, so it
+ * cannot be forgotten, unlike the option of {@code kv put --if-version}.
+ */
 @Command(
         name = "cas",
         header = {

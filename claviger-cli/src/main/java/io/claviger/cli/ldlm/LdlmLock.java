@@ -28,6 +28,7 @@ import java.util.Optional;
 /**
  * {@code ldlm-lock}: lists the locks of a server on this machine, and releases locks of any holder. Unlike in the
  * original, {@code unlock} works. If a lock has several holders, it does not choose one at random.
+ * It speaks the native protocol, because only Go programs can read the protocol of the original's socket.
  *
  * <p>The exit status is 0 on success, else 1.
  */

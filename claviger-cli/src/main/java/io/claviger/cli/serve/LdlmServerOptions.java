@@ -224,6 +224,8 @@ final class LdlmServerOptions {
     private final CommandLine command = new CommandLine(this);
 
     private LdlmServerOptions(Map<String, String> environment) {
+        // A surplus argument is an error. The original ignores it, so "--no_clear_on_disconnect false" means true
+        // there.
         command.setExpandAtFiles(false)
                 .setOverwrittenOptionsAllowed(true)
                 .setAllowOptionsAsOptionParameters(true)

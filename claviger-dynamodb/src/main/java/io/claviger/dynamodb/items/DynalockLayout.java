@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Tokens.</b> They come from a separate item, as in {@link LynkLayout}. It has the name of the lock and is in a
  * partition of its own. This item records the grant that drew the newest token, and the lock records its current grant.
- * A guarded write compares the two.
+ * A guarded write compares the two. Renewals change neither, so no write has to wait for one.
  */
 public final class DynalockLayout implements Layout {
     /** How far the clocks of dynalock's clients may be ahead: 2 s. The second one of them makes up for dynalock's rounding down. */

@@ -51,7 +51,10 @@ public final class DynamoBackend implements LockBackend {
     /** How long {@link #close} waits until all locks of the client are free. */
     private static final long CLOSE_NANOS = 5_000_000_000L;
 
-    /** How many unused names the client remembers, each with the last known state of its item. */
+    /**
+     * How many unused names the client remembers, each with the last known state of its item. With it, a repeated try
+     * can take over from a crashed holder sooner.
+     */
     private static final int MAX_IDLE = 10_000;
 
     /** The position in a version where its last 12 characters begin. They are random and serve as the slot of a grant. */

@@ -430,6 +430,7 @@ final class LockQueue {
         });
     }
 
+    /** Waiters fail only if the table refuses permanently: throttling passes, but a missing permission does not. */
     private void failed(Outcome.Failed why) {
         if (why.kind() == Outcome.Kind.HOPELESS) {
             // Returned grants are kept: perhaps only the refused request was too long, and they can still be given

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
  * A grant that no caller of this client uses any more. It is given back to the table, or passed on to the next waiter
  * of this client. If the answer to the granting write was lost, the grant may not exist. Used on the client's
  * {@link Loop} only.
+ *
+ * <p>A grant that could not be renewed is given back too, so that other clients need not wait for its whole lease.
  */
 public final class Returned {
     /** The end of a returned grant. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The body of a request. Follows Protobuf's rules for JSON, as LDLM's gateway does: the body is an object or empty.
  * Each field may appear once, under either of its names, and null means absent. Numbers are integers and may be in
- * quotes. Unknown fields are ignored.
+ * quotes. Unknown fields are ignored. Protobuf's own {@code JsonFormat} is not used, because it accepts duplicates.
  */
 final class JsonBody {
     /** The format of a number. {@code BigDecimal} would also accept {@code +1} and the digits of other alphabets. */

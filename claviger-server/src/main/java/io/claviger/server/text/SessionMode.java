@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  * <li>{@code lock,name:N,id:X} with optional wait, lease, size and permits: {@code ok,id:X,token:T,key:K} or
  *     {@code not-granted,id:X}. A request that waits gets one answer, when it is granted, cancelled or timed out.
- * <li>{@code release,key:K,id:X}: {@code released,id:X}. Only the key counts; a name is ignored.
+ * <li>{@code release,key:K,id:X}: {@code released,id:X}. The key identifies the grant; a name is ignored.
  * <li>{@code refresh,key:K,id:X}: {@code refreshed,id:X}. {@code lease:S} sets a new length of the lease; without it or
  *     with 0, the length stays the same.
  * <li>{@code cancel,id:X} withdraws the waiting request X, whose only answer is then {@code cancelled,id:X}. If the

@@ -127,7 +127,10 @@ export async function ask(path, options = {}) {
   throw Object.assign(new Error(message), {status: response.status});
 }
 
-/** Asks for the data of the current view, and again every second. */
+/**
+ * Asks for the data of the current view, and again every second. Unlike server-sent events, polling needs no connection
+ * for each page, recovers from a lost connection by itself, and asks a slow server less often.
+ */
 export async function load() {
   clearTimeout(timer);
   const asked = state.route;
@@ -178,7 +181,7 @@ function failed({status, message}) {
   return pause;
 }
 
-// ---------- Rows do not move under the pointer
+// ---------- Rows do not move under the pointer, or a click could hit another lock
 
 const isStill = () => state.data && !state.stale && (state.paused
   || Date.now() - moved < POINTER_REST && !!document.querySelector('tbody:hover, tbody:focus-within'));
