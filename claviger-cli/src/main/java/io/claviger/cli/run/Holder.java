@@ -115,7 +115,7 @@ final class Holder implements AutoCloseable {
         asking.start();
         HolderEvent event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         if (event == null) {
-            if (!limit.equals(Optional.of(Duration.ZERO))) {
+            if (!selection.skips() && !limit.equals(Optional.of(Duration.ZERO))) {
                 sayWaiting();
             }
             event = events.take();
@@ -135,6 +135,9 @@ final class Holder implements AutoCloseable {
         }
         Optional<MultiLease> granted = ((HolderEvent.Answered) event).leases();
         if (granted.isEmpty()) {
+            if (selection.skips()) {
+                throw new EndedException(0);
+            }
             LockClient asked = Objects.requireNonNull(client);
             say.accept(NotGranted.line(selection, connection, context.opener(), asked));
             throw new EndedException(ExitCodes.NOT_GRANTED);

@@ -22,8 +22,10 @@ import java.util.stream.Collectors;
  *
  * @param names in the order of the command line, without duplicates
  * @param waitLimit the longest wait; zero = a single try; empty = no limit
+ * @param skips whether a taken lock ends the command silently, with status 0
  */
-public record LockSelection(List<String> names, Optional<Duration> waitLimit, Kind kind, LockOptions options) {
+public record LockSelection(
+        List<String> names, Optional<Duration> waitLimit, boolean skips, Kind kind, LockOptions options) {
     /** Matches a unit of time. It becomes the first name if the user writes {@code --wait 10 minutes}. */
     private static final Pattern UNIT = Pattern.compile("(sec|min|second|minute|hour|day)s?");
 
@@ -49,7 +51,12 @@ public record LockSelection(List<String> names, Optional<Duration> waitLimit, Ki
             throw new BadOptionException("'" + names.get(0)
                     + "' would be the name of a lock. Write a duration as one word: " + Durations.EXAMPLES);
         }
-        return new LockSelection(List.copyOf(names), waitLimit(options.waiting), kind(options), options(options));
+        return new LockSelection(
+                List.copyOf(names),
+                waitLimit(options.waiting),
+                options.waiting.skips(),
+                kind(options),
+                options(options));
     }
 
     /** Returns all the locks, combined into one. */
@@ -106,7 +113,8 @@ public record LockSelection(List<String> names, Optional<Duration> waitLimit, Ki
         if (options.noWait && options.limit.isPresent()) {
             throw new BadOptionException("--wait", "cannot be combined with --no-wait");
         }
-        return options.noWait ? Optional.of(Duration.ZERO) : options.limit;
+        boolean triesOnce = options.noWait || (options.skips() && options.limit.isEmpty());
+        return triesOnce ? Optional.of(Duration.ZERO) : options.limit;
     }
 
     private static Kind kind(LockingOptions options) {

@@ -10,7 +10,7 @@ import java.util.Optional;
 /** The options for taking and holding locks, in the groups of the help. {@link LockSelection} checks them. */
 final class LockingOptions {
     @OptionGroup
-    final Waiting waiting = new Waiting();
+    final Waiting waiting;
 
     @OptionGroup
     final Kind kind = new Kind();
@@ -18,8 +18,16 @@ final class LockingOptions {
     @OptionGroup
     final More more = new More();
 
+    LockingOptions() {
+        this(new Waiting());
+    }
+
+    LockingOptions(Waiting waiting) {
+        this.waiting = waiting;
+    }
+
     @Heading("Waiting")
-    static final class Waiting {
+    static class Waiting {
         @Option(name = "--wait", label = "30s", description = "give up after this time (exit status 123)")
         Optional<Duration> limit = Optional.empty();
 
@@ -28,6 +36,25 @@ final class LockingOptions {
 
         @Option(name = "--at-least", label = "10m", description = "keep the lock for at least this long")
         Optional<Duration> atLeast = Optional.empty();
+
+        /** Returns whether a taken lock ends the command silently, with status 0. */
+        boolean skips() {
+            return false;
+        }
+    }
+
+    /** Only {@code run} can skip. The caller of {@code hold} would go on as if it had the lock. */
+    @Heading("Waiting")
+    static final class WaitingOrSkipping extends Waiting {
+        @Option(
+                name = "--skip",
+                description = "if the lock is taken, end silently with status 0: at once, or after --wait")
+        boolean skip;
+
+        @Override
+        boolean skips() {
+            return skip;
+        }
     }
 
     @Heading("Kind of lock")

@@ -32,8 +32,9 @@ import java.util.stream.Collectors;
             "",
             "  claviger run nightly -- ./backup.sh                wait for the lock, then run",
             "  claviger run --capacity 10 slot -- ./reindex.sh    one of ten at a time",
-            "  claviger run --no-wait --at-least 10m nightly -- ./backup.sh",
-            "                                        once per night, from cron on every host",
+            "",
+            "Once per night, with this line in the crontab of every host:",
+            "  0 3 * * *  claviger run --skip --at-least 10m nightly -- ./backup.sh",
             ""
         },
         usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
@@ -62,7 +63,7 @@ public final class RunCommand extends CliCommand {
     private static final String PASSWORD_VARIABLE = "CLAVIGER_PASSWORD";
 
     @OptionGroup
-    private final LockingOptions locking = new LockingOptions();
+    private final LockingOptions locking = new LockingOptions(new LockingOptions.WaitingOrSkipping());
 
     @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
