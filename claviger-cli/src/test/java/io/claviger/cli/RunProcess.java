@@ -4,8 +4,8 @@ import io.claviger.LockClient;
 import io.claviger.LossReason;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
-import io.claviger.cli.options.Durations;
 import io.claviger.cli.process.Signals;
+import io.claviger.internal.Durations;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,8 +19,7 @@ final class RunProcess {
 
     /** Runs the command and ends the JVM with its exit status. */
     public static void main(String[] args) {
-        Duration validity =
-                Durations.parse(System.getProperty("validity", "1h")).orElseThrow();
+        Duration validity = Durations.parse(System.getProperty("validity", "1h"));
         FakeLocks locks = new FakeLocks(validity);
         Thread revoker = new Thread(() -> revokeOnce(locks, Path.of(System.getProperty("revoke", "/none"))));
         revoker.setDaemon(true);

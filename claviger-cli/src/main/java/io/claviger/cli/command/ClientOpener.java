@@ -2,10 +2,10 @@ package io.claviger.cli.command;
 
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Durations;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.Durations;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

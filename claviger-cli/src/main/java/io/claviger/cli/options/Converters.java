@@ -1,9 +1,12 @@
 package io.claviger.cli.options;
 
 import io.claviger.engine.Limits;
+import io.claviger.internal.Booleans;
+import io.claviger.internal.Durations;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -16,10 +19,10 @@ public final class Converters {
     private Converters() {}
 
     public static void register(CommandLine line) {
-        register(line, boolean.class, Boolean.class, Converters::flag);
+        register(line, boolean.class, Boolean.class, of(Booleans::parse));
         register(line, int.class, Integer.class, Converters::count);
         register(line, long.class, Long.class, Converters::number);
-        line.registerConverter(Duration.class, Converters::duration);
+        line.registerConverter(Duration.class, of(Durations::parse));
         line.registerConverter(Path.class, Converters::path);
     }
 
@@ -28,9 +31,15 @@ public final class Converters {
         line.registerConverter(primitive, converter).registerConverter(boxed, converter);
     }
 
-    private static boolean flag(String text) {
-        check(text, text.equals("true") || text.equals("false"), "true or false");
-        return text.equals("true");
+    /** Returns a converter that reports the message of a reader as a wrong option. */
+    public static <T> ITypeConverter<T> of(Function<String, T> reader) {
+        return text -> {
+            try {
+                return reader.apply(text);
+            } catch (IllegalArgumentException wrong) {
+                throw new TypeConversionException(wrong.getMessage());
+            }
+        };
     }
 
     private static int count(String text) {
@@ -43,10 +52,6 @@ public final class Converters {
         boolean valid = text.matches("0|[1-9][0-9]{0,15}") && Long.parseLong(text) < Limits.MAX_NUMBER;
         check(text, valid, "a whole number below 2^53");
         return Long.parseLong(text);
-    }
-
-    private static Duration duration(String text) {
-        return Durations.parse(text).orElseThrow(() -> wrong(text, "a duration such as " + Durations.EXAMPLES));
     }
 
     private static Path path(String text) {

@@ -2,11 +2,11 @@ package io.claviger.cli.run;
 
 import io.claviger.LockClient;
 import io.claviger.cli.command.Connection;
-import io.claviger.cli.options.Durations;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Report;
+import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.claviger.cli.serve;
 
-import io.claviger.cli.options.Durations;
+import io.claviger.internal.Durations;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;

@@ -1,0 +1,13 @@
+/**
+ * Reads the values that users type: one reader for each kind of value, shared by options, variables, files, URLs and
+ * Spring's properties. A reader returns a value, or throws an {@link java.lang.IllegalArgumentException} whose message
+ * is one line with the cause and the remedy.
+ *
+ * <p>Every start of the command line loads these classes, so they use no regular expressions.
+ *
+ * <p>Internal; may change in any release.
+ */
+@NullMarked
+package io.claviger.internal;
+
+import org.jspecify.annotations.NullMarked;
