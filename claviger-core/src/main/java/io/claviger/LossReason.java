@@ -10,7 +10,10 @@ public enum LossReason {
     RELEASED,
     /** The client that acquired the lock was closed. */
     CLIENT_CLOSED,
-    /** The server no longer knows the client's session, because it was restarted or was unreachable for too long. */
+    /**
+     * The client's session has ended: it expired, a server without a data directory was restarted, or the session was
+     * bound to a connection that broke.
+     */
     SESSION_LOST,
     /** No renewal was confirmed in time, because the server or the network is down. */
     SERVER_UNREACHABLE,
