@@ -19,8 +19,8 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 /**
- * The Java examples of the migration guide for dynalock and of {@link Dynalock}'s Javadoc, word for word. A test compares the texts, and
- * {@link RunOnTables} runs the examples.
+ * The calls of dynalock in Java. The migration guide and {@link Dynalock}'s Javadoc quote some of them, and {@link
+ * RunOnTables} runs them.
  */
 final class DynalockExamples {
     /** The work that the examples do under a lock. */

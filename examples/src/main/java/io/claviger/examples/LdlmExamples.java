@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The Java examples of the migration guide for LDLM and of LdlmClient's Javadoc, word for word. A test compares the texts, and {@link
- * RunAll} runs the examples.
+ * The use cases of LDLM in Java. The migration guide and {@link LdlmClient}'s Javadoc quote some of them, and {@link
+ * RunAll} runs them.
  */
 final class LdlmExamples {
     /** Records the work that the examples do. */

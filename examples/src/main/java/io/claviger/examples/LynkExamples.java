@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The Java examples of the migration guide for lynk and of {@link Lynk}'s Javadoc, word for word. A test compares the texts, and {@link
- * RunOnTables} runs the examples.
+ * The examples of lynk's manual in Java. The migration guide and {@link Lynk}'s Javadoc quote some of them, and {@link
+ * RunOnTables} runs them.
  */
 final class LynkExamples {
     /** The work that the examples protect. */

@@ -24,7 +24,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** The examples of {@code docs/shedlock.md}. */
+/** The examples with ShedLock in {@code docs/spring.md}. */
 @SpringBootTest(classes = {ShedLockTest.Jobs.class, ShedLockTest.Nightly.class, ShedLockTest.Locks.class})
 class ShedLockTest {
     @RegisterExtension
