@@ -1,7 +1,7 @@
 package io.claviger.client;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.Sequencer;
+import io.claviger.server.sequencer.Sequencer;
 
 /** The state of a server in virtual time, on the loop of a test. */
 interface VirtualServer extends Sequencer {

@@ -2,11 +2,15 @@ package io.claviger.server;
 
 import io.claviger.engine.EngineObserver;
 import io.claviger.server.ServerStartException.Reason;
-import io.claviger.server.durable.ReplicatedSequencer;
+import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.history.HistoryTask;
+import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.Network;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.VolatileSequencer;
 import io.claviger.tls.BadSecurityFileException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
@@ -149,7 +153,7 @@ public final class ClavigerServer implements AutoCloseable {
         Optional<Path> directory = config.dataDirectory();
         return directory.isEmpty()
                 ? new VolatileSequencer(machineLoop, observer)
-                : ReplicatedSequencer.start(
+                : Recovery.start(
                         machineLoop,
                         directory.get(),
                         config.ldlm().leaseAfterRestart(),

@@ -1,9 +1,14 @@
 package io.claviger.server;
 
 import io.claviger.ServerAddress;
+import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
+import io.claviger.server.cluster.Relay;
 import io.claviger.server.history.History;
+import io.claviger.server.net.Front;
+import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.Sequencer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;

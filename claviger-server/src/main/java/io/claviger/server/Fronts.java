@@ -1,13 +1,21 @@
 package io.claviger.server;
 
 import io.claviger.server.ServerStartException.Reason;
-import io.claviger.server.console.Console;
+import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.admin.Console;
+import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
 import io.claviger.server.http.HttpFront;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.metrics.MeasuredSequencer;
+import io.claviger.server.net.Front;
+import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.OwnerKeys;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.SessionIds;
 import io.claviger.server.text.TextFront;
 import io.claviger.server.wire.LocalSocket;
 import io.claviger.server.wire.NativeSessions;

@@ -1,6 +1,7 @@
 package io.claviger.server;
 
 import io.claviger.server.history.History;
+import io.claviger.server.net.Front;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

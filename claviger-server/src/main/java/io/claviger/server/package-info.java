@@ -1,6 +1,6 @@
 /**
- * The server. A {@link io.claviger.server.Sequencer} puts all commands into one order, and a front for each protocol
- * translates requests into commands. Start with {@link io.claviger.server.ClavigerServer}.
+ * Starts and configures a server. A listener for each protocol translates requests into commands, and a
+ * {@link io.claviger.server.sequencer.Sequencer} puts them into one order. Start with {@link io.claviger.server.ClavigerServer}.
  *
  * <p>The classes that start and configure a server are for users. All others are internal, and may change in any
  * release.

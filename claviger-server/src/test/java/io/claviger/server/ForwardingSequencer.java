@@ -3,6 +3,7 @@ package io.claviger.server;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.sequencer.Sequencer;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -3,6 +3,8 @@ package io.claviger.server;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.VolatileSequencer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;

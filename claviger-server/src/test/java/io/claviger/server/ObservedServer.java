@@ -4,6 +4,8 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Command.Urgency;
 import io.claviger.engine.LockView;
 import io.claviger.server.security.Security;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.VolatileSequencer;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.claviger.server.cluster;
 
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.ClusterControl;
-import io.claviger.server.Sequencer;
+import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LoggedState;
-import io.claviger.server.durable.ReplicatedSequencer;
+import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.raft.Member;
+import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.Closeable;
 import java.io.IOException;
@@ -84,7 +84,7 @@ public final class ClusterNode implements Closeable {
      * @param path the data directory
      * @param ports returns this server's addresses for clients, such as {@code text=10.0.0.1:7654}
      * @param keptLease the lease that some grants get after a change of the leader, see
-     *     {@link ReplicatedSequencer.Takeover}
+     *     {@link Recovery.Takeover}
      * @param machineLoop the thread on which commands are applied while this server leads
      * @param history records what the engine does while this server leads
      * @param halt ends the process. Called when the disk or the engine has failed
@@ -181,8 +181,8 @@ public final class ClusterNode implements Closeable {
             }
             entries.settle();
             log.info("This node leads the cluster");
-            ReplicatedSequencer.Takeover takeover = new ReplicatedSequencer.Takeover(FORMER_CONNECTIONS, keptLease);
-            roles.lead(ReplicatedSequencer.lead(machineLoop, entries, state, takeover, history), membership);
+            Recovery.Takeover takeover = new Recovery.Takeover(FORMER_CONNECTIONS, keptLease);
+            roles.lead(Recovery.lead(machineLoop, entries, state, takeover, history), membership);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
             entries.passLeadershipOn();

@@ -2,9 +2,9 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.ClusterControl;
+import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LoggedState;
-import io.claviger.server.durable.ReplicatedSequencer;
+import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.raft.Member;
@@ -254,7 +254,7 @@ final class Membership implements ClusterControl {
         }
         if (entries.members().size() == 1) {
             if (state.isEmpty()) {
-                ReplicatedSequencer.begin(entries, directory);
+                Recovery.begin(entries, directory);
             }
             try {
                 entries.setMembers(entries.members(), joined());

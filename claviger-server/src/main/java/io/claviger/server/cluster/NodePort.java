@@ -3,7 +3,7 @@ package io.claviger.server.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.Transport;
+import io.claviger.server.net.Transport;
 import io.claviger.server.raft.Environment;
 import io.claviger.server.raft.Member;
 import io.claviger.server.raft.Message;

@@ -2,11 +2,11 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.ClusterControl;
-import io.claviger.server.Transport;
+import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.log.DamagedLogException;
 import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.net.Transport;
 import io.claviger.server.raft.Environment;
 import io.claviger.server.raft.Member;
 import io.claviger.server.raft.Message;

@@ -153,7 +153,7 @@ public final class Backup {
         FileLog.create(directory, log -> {
             // If the log fails, its first entries fail too.
             log.start(new LoggedState(failed -> {}));
-            ReplicatedSequencer.begin(log, restored);
+            Recovery.begin(log, restored);
         });
     }
 }

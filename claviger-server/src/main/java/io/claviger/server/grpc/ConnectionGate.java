@@ -1,9 +1,9 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.MachineLoop;
-import io.claviger.server.Transport;
+import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessions;
 import io.netty.channel.Channel;

@@ -1,12 +1,12 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.Front;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.MachineLoop;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.net.Front;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeSessions;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;

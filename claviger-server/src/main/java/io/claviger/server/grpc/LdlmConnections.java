@@ -1,10 +1,10 @@
 package io.claviger.server.grpc;
 
 import io.claviger.server.FrontAddress;
-import io.claviger.server.MachineLoop;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Network;
+import io.claviger.server.sequencer.MachineLoop;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;

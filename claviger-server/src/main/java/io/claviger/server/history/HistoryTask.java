@@ -1,6 +1,6 @@
 package io.claviger.server.history;
 
-import io.claviger.server.LogText;
+import io.claviger.server.net.LogText;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import io.netty.util.concurrent.DefaultThreadFactory;

@@ -3,9 +3,9 @@ package io.claviger.server.http;
 import com.google.gson.FieldNamingPolicy;
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
-import io.claviger.server.console.Console;
-import io.claviger.server.console.LockFilter;
-import io.claviger.server.console.LockSort;
+import io.claviger.server.admin.Console;
+import io.claviger.server.admin.LockFilter;
+import io.claviger.server.admin.LockSort;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /** The endpoints for administrators: the console's files, the admin API behind it, metrics and health. */
 final class AdminApi {
+    private static final String CONSOLE_FILES = "/io/claviger/server/console/";
+
     /** The files of the console. They contain no data, so they need no password. */
     private static final Set<String> FILES = Set.of(
             "/",
@@ -131,7 +133,7 @@ final class AdminApi {
 
     private static void file(Context context) throws IOException {
         String name = context.path().equals("/") ? "index.html" : context.path().substring(1);
-        try (InputStream file = Console.class.getResourceAsStream(name)) {
+        try (InputStream file = AdminApi.class.getResourceAsStream(CONSOLE_FILES + name)) {
             byte[] content = Objects.requireNonNull(file).readAllBytes();
             context.header("Content-Security-Policy", CONTENT_POLICY);
             context.header("X-Content-Type-Options", "nosniff");

@@ -1,12 +1,12 @@
 package io.claviger.server.http;
 
-import io.claviger.server.Front;
 import io.claviger.server.FrontAddress;
-import io.claviger.server.MachineLoop;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.console.Console;
+import io.claviger.server.admin.Console;
 import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.net.Front;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;

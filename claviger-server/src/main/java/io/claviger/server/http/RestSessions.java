@@ -1,10 +1,10 @@
 package io.claviger.server.http;
 
-import io.claviger.server.MachineLoop;
 import io.claviger.server.ldlm.LdlmReply;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Network;
+import io.claviger.server.sequencer.MachineLoop;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.claviger.server.metrics;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.Sequencer;
+import io.claviger.server.sequencer.Sequencer;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;

@@ -1,6 +1,5 @@
 package io.claviger.server.security;
 
-import io.claviger.server.ServerConfig;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBufAllocator;
@@ -67,7 +66,7 @@ public final class Guard implements AutoCloseable {
 
     /** Returns a guard without TLS and password, for {@link Security#none()}. */
     public static Guard none() {
-        return new Guard(null, null, ServerConfig.DEFAULT_MAX_CONNECTIONS);
+        return new Guard(null, null, Places.DEFAULT_LIMIT);
     }
 
     /** Returns the password check; empty if clients need no password. */

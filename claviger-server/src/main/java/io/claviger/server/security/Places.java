@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * </ul>
  */
 public final class Places {
+    /** The default limit of connections. */
+    public static final int DEFAULT_LIMIT = 20_000;
+
     /** How many places an address may use in any case, as long as there are free ones. */
     public static final int ALWAYS = 64;
 

@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.LogText;
+import io.claviger.server.net.LogText;
 import io.claviger.server.text.Request.Form;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

@@ -5,7 +5,7 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.LogText;
+import io.claviger.server.net.LogText;
 import io.claviger.server.text.Request.Form;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;

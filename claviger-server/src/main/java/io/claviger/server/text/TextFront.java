@@ -1,16 +1,16 @@
 package io.claviger.server.text;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.server.Front;
 import io.claviger.server.FrontAddress;
-import io.claviger.server.MachineLoop;
-import io.claviger.server.Sequencer;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.SessionIds;
+import io.claviger.server.net.Front;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.SessionIds;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.wire.Protocol;

@@ -1,9 +1,9 @@
 package io.claviger.server.wire;
 
-import io.claviger.server.MachineLoop;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.sequencer.MachineLoop;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;

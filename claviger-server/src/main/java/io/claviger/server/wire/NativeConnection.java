@@ -1,7 +1,6 @@
 package io.claviger.server.wire;
 
 import io.claviger.engine.ByteReader;
-import io.claviger.server.MachineLoop;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Network;
 import io.claviger.server.security.PasswordCheck;
@@ -9,6 +8,7 @@ import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import io.claviger.server.security.Places.Place;
 import io.claviger.server.security.TlsEvents;
+import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.Protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

@@ -1,8 +1,8 @@
 package io.claviger.server.wire;
 
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.Sequencer;
-import io.claviger.server.ServerStatus;
+import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.HashSet;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.Transport;
+import io.claviger.server.net.Transport;
 import io.claviger.server.raft.Member;
 import io.claviger.server.raft.Message;
 import io.claviger.server.raft.Message.TakeOver;

@@ -36,7 +36,7 @@ class ReplicatedSequencerTest {
 
     private ReplicatedSequencer start() {
         try {
-            return ReplicatedSequencer.start(
+            return Recovery.start(
                     turns::add, () -> true, time, log, Duration.ofMinutes(10), halts::add, EngineObserver.NONE);
         } catch (IOException failed) {
             throw new AssertionError(failed);

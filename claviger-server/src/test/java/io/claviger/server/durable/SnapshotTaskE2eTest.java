@@ -32,7 +32,7 @@ class SnapshotTaskE2eTest {
     private final DefaultEventExecutor loop = new DefaultEventExecutor();
 
     private ReplicatedSequencer start(FileLog log) throws Exception {
-        return ReplicatedSequencer.start(
+        return Recovery.start(
                 loop,
                 loop::inEventLoop,
                 new EventLoopTime(loop),

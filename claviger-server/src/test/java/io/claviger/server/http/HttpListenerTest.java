@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.VolatileSequencer;
+import io.claviger.server.sequencer.VolatileSequencer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,12 +1,12 @@
 package io.claviger.server.http;
 
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.MachineLoop;
-import io.claviger.server.OwnerKeys;
-import io.claviger.server.Sequencer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.OwnerKeys;
+import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import com.google.gson.JsonObject;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.ForwardingSequencer;
-import io.claviger.server.VolatileSequencer;
+import io.claviger.server.sequencer.VolatileSequencer;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.http.HttpResponse;

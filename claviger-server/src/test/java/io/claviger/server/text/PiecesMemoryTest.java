@@ -2,11 +2,11 @@ package io.claviger.server.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.MachineLoop;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.SessionIds;
-import io.claviger.server.VolatileSequencer;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.SessionIds;
+import io.claviger.server.sequencer.VolatileSequencer;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

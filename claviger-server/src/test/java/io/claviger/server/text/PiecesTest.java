@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.LogText;
-import io.claviger.server.OwnerKeys;
+import io.claviger.server.net.LogText;
+import io.claviger.server.sequencer.OwnerKeys;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;

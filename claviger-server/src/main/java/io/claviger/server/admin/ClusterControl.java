@@ -1,0 +1,47 @@
+package io.claviger.server.admin;
+
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Tells administrators about the nodes of the cluster, and lets nodes in. */
+public interface ClusterControl {
+    /** Answers for a server without a cluster. */
+    ClusterControl NONE = new ClusterControl() {
+        @Override
+        public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
+            return CompletableFuture.completedFuture(
+                    new Response.Nodes(request.sequence(), List.of(), "this server is not a node of a cluster"));
+        }
+
+        @Override
+        public List<Node> nodes() {
+            return List.of();
+        }
+    };
+
+    /** Answers a request. Must not block. */
+    CompletionStage<Response.Nodes> answer(Request.ManageNodes request);
+
+    /** Returns the nodes as the leader knows them, without asking them; empty without a cluster. */
+    List<Node> nodes();
+
+    /**
+     * A node of the cluster.
+     *
+     * @param address the address for other nodes
+     * @param silentMillis how long ago the node answered the leader
+     * @param entry the number of the last log entry that the node has confirmed
+     */
+    record Node(String name, String address, boolean leads, long silentMillis, long entry) {
+        /** Without an answer for 2 s, a node counts as failed. It answers four times a second otherwise. */
+        private static final long FAILED_MILLIS = 2_000;
+
+        /** Returns whether the node answers the leader. */
+        public boolean answers() {
+            return silentMillis < FAILED_MILLIS;
+        }
+    }
+}

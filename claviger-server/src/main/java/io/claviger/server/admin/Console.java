@@ -1,0 +1,333 @@
+package io.claviger.server.admin;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.LockSummary;
+import io.claviger.engine.LockView;
+import io.claviger.engine.SessionView;
+import io.claviger.server.FrontAddress;
+import io.claviger.server.admin.PrometheusPage.State;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.wire.HistoryEvent;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the questions of the console. Each method returns an object of {@link Views}, which becomes the JSON of the
+ * admin API. Thread-safe; never blocks.
+ *
+ * <p>The engine's thread only copies the facts. Threads of the caller search and sort them.
+ */
+public final class Console {
+    /** How many locks, sessions, records or events are on a page. */
+    public static final int PAGE = 50;
+
+    private static final Comparator<LockSummary> BY_WAITING_TIME =
+            Comparator.comparingLong(LockSummary::waitedSeconds).reversed().thenComparing(LockSummary::name);
+
+    private static final Comparator<SessionView> BY_CLAIMS = Comparator.comparingInt(SessionView::claims)
+            .thenComparingLong(SessionView::ageNanos)
+            .reversed()
+            .thenComparing(SessionView::id);
+
+    private static final int MAX_HOLDERS = 100;
+    private static final int MAX_WAITERS = 100;
+
+    /** How many waiters of a lock are searched for the other locks that they hold. */
+    private static final int SEARCHED_WAITERS = 1_000;
+
+    private static final int MAX_CLAIMS = 10;
+    private static final int MAX_STARTS = 20;
+    private static final int MAX_RECORD_BYTES = 4 << 20;
+
+    private final Sequencer sequencer;
+    private final MachineLoop loop;
+    private final ServerStatus server;
+    private volatile @Nullable PrometheusPage metrics;
+
+    /** Creates the console of a server. */
+    public Console(Sequencer sequencer, MachineLoop loop, ServerStatus server) {
+        this.sequencer = sequencer;
+        this.loop = loop;
+        this.server = server;
+    }
+
+    /**
+     * Returns the locks with the most waiting time, and the rates of the last minutes.
+     *
+     * @param ratesAfter only rates after this time, in milliseconds since 1970
+     * @param threads describes the locks
+     */
+    public CompletionStage<Object> overview(long ratesAfter, Executor threads) {
+        return sequencer
+                .query(machine -> {
+                    List<LockSummary> contended = machine.summaries(true);
+                    List<Contention.Blocked> most = first(contended, BY_WAITING_TIME, PAGE).stream()
+                            .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
+                                    .map(view -> new Contention.Blocked(view, lock.waitedSeconds())))
+                            .toList();
+                    return new Contention(State.of(machine), contended.size(), most);
+                })
+                .thenApplyAsync(
+                        found -> new Views.Overview(
+                                System.currentTimeMillis(),
+                                found.state().locks(),
+                                found.state().holders(),
+                                found.state().waiters(),
+                                found.state().sessions(),
+                                found.locks(),
+                                found.describe(),
+                                server.history().metrics().rates().after(ratesAfter)),
+                        threads);
+    }
+
+    /**
+     * Searches the locks in use.
+     *
+     * @param text a part of the name or of the first holder's label, in any case
+     * @param page the number of the page, from 1
+     * @param threads runs the search
+     */
+    public CompletionStage<Object> locks(String text, LockFilter filter, LockSort sort, int page, Executor threads) {
+        Predicate<LockSummary> wanted = matches(text, lock -> lock.name() + '\n' + lock.label());
+        return sequencer
+                .query(machine -> machine.summaries(false))
+                .thenComposeAsync(
+                        all -> {
+                            List<LockSummary> found = all.stream()
+                                    .filter(wanted.and(filter::matches))
+                                    .toList();
+                            List<LockSummary> shown = page(first(found, sort.order(), page * PAGE), page);
+                            int waited = count(all, LockFilter.WAITED);
+                            int longHeld = count(all, LockFilter.LONG);
+                            int semaphores = count(all, LockFilter.SEMAPHORES);
+                            return sequencer.query(machine -> new Views.Locks(
+                                    System.currentTimeMillis(),
+                                    all.size(),
+                                    found.size(),
+                                    waited,
+                                    longHeld,
+                                    semaphores,
+                                    shown.stream()
+                                            .flatMap(lock -> view(machine, lock, 1, 0))
+                                            .toList()));
+                        },
+                        threads);
+    }
+
+    private static int count(List<LockSummary> locks, LockFilter filter) {
+        return (int) locks.stream().filter(filter::matches).count();
+    }
+
+    /** Returns one lock with its holders, its queue and its history. */
+    public CompletionStage<Object> lock(String name) {
+        List<HistoryEvent> events = server.history().newest(name, 0, MAX_CLAIMS);
+        OptionalLong usual = server.history().usualMillis(name);
+        return sequencer.query(machine -> {
+            Optional<LockView> lock = machine.lock(name, MAX_HOLDERS, MAX_WAITERS);
+            return new Views.LockDetails(
+                    System.currentTimeMillis(),
+                    name,
+                    lock.isPresent(),
+                    lock.map(view -> Views.Lock.of(view, 0)).orElse(null),
+                    usual.isPresent() ? usual.getAsLong() / 1e3 : null,
+                    machine.suspectedCycle(name).stream().map(Views.Wait::of).toList(),
+                    events.stream().map(Views.Happened::of).toList());
+        });
+    }
+
+    /**
+     * Takes a lock back from one holder.
+     *
+     * @param token the token of the grant
+     * @param administrator who does this, for the history
+     */
+    public CompletionStage<Object> unlock(String name, long token, String administrator) {
+        loop.run(() -> server.history().unlocking(name, administrator));
+        Command revoke = new Command.Revoke(name, Optional.empty(), token, token, Command.Urgency.WHEN_SAFE);
+        return sequencer
+                .submit(revoke)
+                .thenApply(reply -> new Views.Unlocked(reply instanceof Event.Revoked revoked ? revoked.count() : 0));
+    }
+
+    /**
+     * Searches the sessions. Those with the most locks and requests come first.
+     *
+     * @param text a part of the label, in any case
+     * @param onlyWaiting whether to return only sessions that wait for a lock
+     * @param page the number of the page, from 1
+     * @param threads runs the search
+     */
+    public CompletionStage<Object> sessions(String text, boolean onlyWaiting, int page, Executor threads) {
+        Predicate<SessionView> wanted = matches(text, SessionView::label);
+        return sequencer
+                .query(machine -> new AllSessions(machine.sessions(), waitingSessions(machine)))
+                .thenComposeAsync(
+                        all -> {
+                            List<SessionView> found = all.sessions().stream()
+                                    .filter(session ->
+                                            !onlyWaiting || all.waiting().contains(session.id()))
+                                    .filter(wanted)
+                                    .toList();
+                            List<SessionView> shown = page(first(found, BY_CLAIMS, page * PAGE), page);
+                            return sequencer.query(machine -> new Views.Sessions(
+                                    System.currentTimeMillis(),
+                                    all.sessions().size(),
+                                    found.size(),
+                                    all.waiting().size(),
+                                    shown.stream()
+                                            .map(session ->
+                                                    Views.Session.of(session, machine.claims(session.id(), MAX_CLAIMS)))
+                                            .toList()));
+                        },
+                        threads);
+    }
+
+    private record AllSessions(List<SessionView> sessions, Set<Long> waiting) {}
+
+    private static Set<Long> waitingSessions(LockMachine machine) {
+        Set<Long> waiting = new HashSet<>();
+        for (LockSummary lock : machine.summaries(true)) {
+            machine.lock(lock.name(), 0, SEARCHED_WAITERS)
+                    .ifPresent(view -> view.waiters().forEach(waiter -> waiting.add(waiter.session())));
+        }
+        return waiting;
+    }
+
+    /**
+     * Returns a page of the key-value store, without the values.
+     *
+     * @param after the last key of the previous page; empty for the first page
+     */
+    public CompletionStage<Object> records(String prefix, String after) {
+        return sequencer.query(machine -> {
+            List<Views.StoredRecord> found = machine.records(prefix, after, PAGE + 1, MAX_RECORD_BYTES).stream()
+                    .map(Views.StoredRecord::of)
+                    .toList();
+            return new Views.Records(
+                    System.currentTimeMillis(), machine.recordCount(), page(found, 1), found.size() > PAGE);
+        });
+    }
+
+    /**
+     * Searches the history, the newest events first.
+     *
+     * @param lock the whole name of a lock; empty for all events
+     * @param text a part of the lock's name, of the client's label or of the details, in any case
+     * @param before the number of the last event of the previous page; 0 for the first page
+     */
+    public Object events(String lock, String text, boolean onlyProblems, long before) {
+        Predicate<HistoryEvent> wanted =
+                matches(text, event -> event.lock() + '\n' + event.client() + '\n' + event.detail());
+        List<HistoryEvent> found = server.history()
+                .newest(lock, wanted.and(event -> !onlyProblems || event.isProblem()), before, PAGE + 1);
+        return new Views.Events(
+                System.currentTimeMillis(),
+                page(found, 1).stream().map(Views.Happened::of).toList(),
+                found.size() > PAGE);
+    }
+
+    /**
+     * Returns facts about the server itself, and about the nodes of its cluster.
+     *
+     * @param ratesAfter only rates after this time, in milliseconds since 1970
+     */
+    public Object server(long ratesAfter) {
+        Runtime runtime = Runtime.getRuntime();
+        return new Views.Server(
+                System.currentTimeMillis(),
+                server.version(),
+                server.durability(),
+                (System.nanoTime() - server.startedNanos()) / 1e9,
+                server.fronts().stream()
+                        .map(front -> new Views.Port(
+                                front.name().toLowerCase(Locale.ROOT),
+                                FrontAddress.text(front.address()),
+                                front.connections()))
+                        .toList(),
+                runtime.totalMemory() - runtime.freeMemory(),
+                runtime.maxMemory(),
+                server.cluster().nodes().stream().map(Views.Node::of).toList(),
+                server.history().newest("", Console::isAboutServers, 0, MAX_STARTS).stream()
+                        .map(Views.Happened::of)
+                        .toList(),
+                server.history().metrics().rates().after(ratesAfter));
+    }
+
+    private static boolean isAboutServers(HistoryEvent event) {
+        return event.kind() == HistoryEvent.Kind.STARTED || event.kind() == HistoryEvent.Kind.ELECTED;
+    }
+
+    /**
+     * Returns the metrics as text for Prometheus.
+     *
+     * @param threads writes the text
+     */
+    public CompletionStage<String> metrics(String contentType, Executor threads) {
+        return sequencer.query(State::of).thenApplyAsync(state -> prometheus().text(state, contentType), threads);
+    }
+
+    private synchronized PrometheusPage prometheus() {
+        PrometheusPage known = metrics;
+        if (known == null) {
+            known = new PrometheusPage(server);
+            metrics = known;
+        }
+        return known;
+    }
+
+    /** Completes if the server can confirm a change now. */
+    public CompletionStage<Event.Reply> confirmChange() {
+        return sequencer.submit(new Command.Tick());
+    }
+
+    // ------------------------------------------------------------------------------------------ searching
+
+    private static Stream<Views.Lock> view(LockMachine machine, LockSummary lock, int maxHolders, int maxWaiters) {
+        return machine.lock(lock.name(), maxHolders, maxWaiters).stream()
+                .map(view -> Views.Lock.of(view, lock.waitedSeconds()));
+    }
+
+    private static <T> Predicate<T> matches(String text, Function<T, String> facts) {
+        String wanted = text.toLowerCase(Locale.ROOT);
+        return wanted.isEmpty()
+                ? all -> true
+                : each -> facts.apply(each).toLowerCase(Locale.ROOT).contains(wanted);
+    }
+
+    /** Returns the first elements in an order. Sorts only these, because there may be very many. */
+    static <T> List<T> first(List<T> all, Comparator<T> order, int limit) {
+        PriorityQueue<T> best = new PriorityQueue<>(order.reversed());
+        for (T each : all) {
+            if (best.size() < limit) {
+                best.add(each);
+            } else if (order.compare(each, best.element()) < 0) {
+                best.remove();
+                best.add(each);
+            }
+        }
+        List<T> sorted = new ArrayList<>(best);
+        sorted.sort(order);
+        return sorted;
+    }
+
+    private static <T> List<T> page(List<T> sorted, int page) {
+        int from = Math.min(sorted.size(), (page - 1) * PAGE);
+        return sorted.subList(from, Math.min(sorted.size(), from + PAGE));
+    }
+}

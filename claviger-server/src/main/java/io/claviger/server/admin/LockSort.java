@@ -1,0 +1,28 @@
+package io.claviger.server.admin;
+
+import io.claviger.engine.LockSummary;
+import java.util.Comparator;
+
+/** Sorts locks. The admin API uses the names of the constants in lower case. */
+public enum LockSort {
+    /** By name. */
+    NAME,
+    /** The lock that is held for the longest time comes first. */
+    SINCE,
+    /** The lock with the most waiters comes first. */
+    WAITERS;
+
+    Comparator<LockSummary> order() {
+        Comparator<LockSummary> byName = Comparator.comparing(LockSummary::name);
+        return switch (this) {
+            case NAME -> byName;
+            case SINCE ->
+                Comparator.comparingLong(LockSummary::heldSeconds).reversed().thenComparing(byName);
+            case WAITERS ->
+                Comparator.comparingInt(LockSummary::waiting)
+                        .thenComparingLong(LockSummary::waitedSeconds)
+                        .reversed()
+                        .thenComparing(byName);
+        };
+    }
+}

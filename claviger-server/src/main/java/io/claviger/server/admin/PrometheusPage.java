@@ -1,0 +1,92 @@
+package io.claviger.server.admin;
+
+import io.claviger.engine.LockMachine;
+import io.claviger.server.metrics.LockMeters;
+import io.claviger.server.net.Front;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The metrics of a server as text for Prometheus. Names of locks are never in it, so its length does not depend on the
+ * number of locks. Thread-safe.
+ */
+public final class PrometheusPage {
+    private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private volatile State state = new State(0, 0, 0, 0, 0);
+
+    /** The gauges of the engine at one moment. */
+    public record State(int locks, int holders, int waiters, int sessions, int records) {
+        /** Reads the state of an engine. */
+        public static State of(LockMachine machine) {
+            return new State(
+                    machine.lockCount(),
+                    machine.claimCount() - machine.waiterCount(),
+                    machine.waiterCount(),
+                    machine.sessionCount(),
+                    machine.recordCount());
+        }
+    }
+
+    /** Creates the page of a server. Loads the libraries for it, which takes some time. */
+    public PrometheusPage(ServerStatus server) {
+        LockMeters.register(server.history().metrics(), registry);
+        gauge("claviger.locks", "Locks in use", State::locks);
+        gauge("claviger.lock.holders", "Grants that are held", State::holders);
+        gauge("claviger.lock.waiters", "Requests that wait for a lock", State::waiters);
+        gauge("claviger.sessions", "Sessions of clients", State::sessions);
+        gauge("claviger.records", "Records of the key-value store", State::records);
+        Gauge.builder("claviger.cluster.nodes", server.cluster(), cluster -> count(cluster, true))
+                .description("Nodes of the cluster that answer the leader; 0 without a cluster")
+                .register(registry);
+        Gauge.builder("claviger.cluster.nodes.failed", server.cluster(), cluster -> count(cluster, false))
+                .description("Nodes of the cluster that do not answer the leader")
+                .register(registry);
+        for (Front front : server.fronts()) {
+            Gauge.builder("claviger.connections", front, Front::connections)
+                    .description("Open connections")
+                    .tag("front", front.name().toLowerCase(Locale.ROOT))
+                    .register(registry);
+        }
+        Gauge.builder("claviger.info", () -> 1)
+                .description("The version of this server, and whether its state survives a crash")
+                .tag("version", server.version())
+                .tag("durability", server.durability())
+                .register(registry);
+        new JvmMemoryMetrics().bindTo(registry);
+        // It observes the collector for as long as the server runs.
+        @SuppressWarnings("resource")
+        JvmGcMetrics collector = new JvmGcMetrics();
+        collector.bindTo(registry);
+        new JvmThreadMetrics().bindTo(registry);
+        new ProcessorMetrics().bindTo(registry);
+        new FileDescriptorMetrics().bindTo(registry);
+        new UptimeMetrics().bindTo(registry);
+    }
+
+    /** Returns the page in the format with this content type. */
+    public String text(State now, String contentType) {
+        state = now;
+        return registry.scrape(contentType);
+    }
+
+    private static long count(ClusterControl cluster, boolean answering) {
+        return cluster.nodes().stream()
+                .filter(node -> node.answers() == answering)
+                .count();
+    }
+
+    private void gauge(String name, String description, ToDoubleFunction<State> value) {
+        Gauge.builder(name, this, page -> value.applyAsDouble(page.state))
+                .description(description)
+                .register(registry);
+    }
+}

@@ -1,0 +1,209 @@
+package io.claviger.server.admin;
+
+import io.claviger.engine.Event;
+import io.claviger.engine.LockView;
+import io.claviger.engine.LockView.ClaimView;
+import io.claviger.engine.RecordView;
+import io.claviger.engine.SessionClaim;
+import io.claviger.engine.SessionKind;
+import io.claviger.engine.SessionView;
+import io.claviger.server.metrics.LockRates;
+import io.claviger.wire.HistoryEvent;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answers of the admin API. Each record is a JSON object with the same fields, such as {@code held_seconds}. A field
+ * that is null is left out. Ids are texts, because JavaScript cannot represent all of them as numbers.
+ */
+final class Views {
+    private static final double NANOS_PER_SECOND = 1e9;
+    private static final double MILLIS_PER_SECOND = 1e3;
+
+    private Views() {}
+
+    record Overview(
+            long timeMillis,
+            int locks,
+            int holders,
+            int waiters,
+            int sessions,
+            int contendedLocks,
+            List<Lock> contended,
+            List<LockRates.Second> rates) {}
+
+    record Locks(long timeMillis, int total, int found, int waited, int longHeld, int semaphores, List<Lock> locks) {}
+
+    record LockDetails(
+            long timeMillis,
+            String name,
+            boolean inUse,
+            @Nullable Lock lock,
+            @Nullable Double usualSeconds,
+            List<Wait> suspectedCycle,
+            List<Happened> events) {}
+
+    record Lock(
+            String name,
+            int capacity,
+            int available,
+            int waiting,
+            long waitedSeconds,
+            List<Claim> holders,
+            List<Claim> waiters) {
+        static Lock of(LockView lock, long waitedSeconds) {
+            return of(
+                    lock, waitedSeconds, lock.waiters().stream().map(Claim::of).toList());
+        }
+
+        static Lock of(LockView lock, long waitedSeconds, List<Claim> waiters) {
+            return new Lock(
+                    lock.name(),
+                    lock.capacity(),
+                    lock.available(),
+                    lock.waiting(),
+                    waitedSeconds,
+                    lock.holders().stream().map(Claim::of).toList(),
+                    waiters);
+        }
+    }
+
+    record Claim(
+            String session,
+            Client client,
+            int permits,
+            long token,
+            long seconds,
+            @Nullable Double leaseLeftSeconds,
+            boolean revoked,
+            boolean parked,
+            boolean kept,
+            List<String> alsoHolds) {
+        static Claim of(ClaimView claim) {
+            return of(claim, List.of());
+        }
+
+        /** Describes a claim of a client that also holds other locks, for which others wait. */
+        static Claim of(ClaimView claim, List<String> alsoHolds) {
+            return new Claim(
+                    Long.toHexString(claim.session()),
+                    Client.of(claim.label()),
+                    claim.permits(),
+                    claim.token(),
+                    claim.seconds(),
+                    secondsLeft(claim.leaseLeftNanos()),
+                    claim.revoked(),
+                    claim.parked(),
+                    claim.kept(),
+                    alsoHolds);
+        }
+    }
+
+    record Wait(Client client, String lock) {
+        static Wait of(Event.Wait wait) {
+            return new Wait(Client.of(wait.actor()), wait.name());
+        }
+    }
+
+    record Sessions(long timeMillis, int total, int found, int waiting, List<Session> sessions) {}
+
+    record Session(
+            String id,
+            Client client,
+            String kind,
+            double ageSeconds,
+            @Nullable Double endsInSeconds,
+            int claims,
+            List<String> holds,
+            List<String> waitsFor) {
+        static Session of(SessionView session, List<SessionClaim> claims) {
+            return new Session(
+                    Long.toHexString(session.id()),
+                    Client.of(session.label()),
+                    session.kind() == SessionKind.TIMED ? "native" : "connection",
+                    session.ageNanos() / NANOS_PER_SECOND,
+                    secondsLeft(session.leftNanos()),
+                    session.claims(),
+                    names(claims, true),
+                    names(claims, false));
+        }
+
+        private static List<String> names(List<SessionClaim> claims, boolean held) {
+            return claims.stream()
+                    .filter(claim -> claim.holds() == held)
+                    .map(SessionClaim::name)
+                    .toList();
+        }
+    }
+
+    record Records(long timeMillis, int total, List<StoredRecord> records, boolean more) {}
+
+    record StoredRecord(
+            String key, int bytes, long version, @Nullable Double endsInSeconds) {
+        static StoredRecord of(RecordView record) {
+            return new StoredRecord(
+                    record.key(), record.value().length(), record.version(), secondsLeft(record.leftNanos()));
+        }
+    }
+
+    record Events(long timeMillis, List<Happened> events, boolean more) {}
+
+    record Happened(
+            long number,
+            long timeMillis,
+            String kind,
+            String title,
+            boolean problem,
+            @Nullable String lock,
+            @Nullable Client client,
+            @Nullable Double heldSeconds,
+            @Nullable Integer exitStatus,
+            @Nullable String detail) {
+        static Happened of(HistoryEvent event) {
+            return new Happened(
+                    event.number(),
+                    event.timeMillis(),
+                    event.kind().name().toLowerCase(Locale.ROOT),
+                    event.title(),
+                    event.isProblem(),
+                    event.lock().isEmpty() ? null : event.lock(),
+                    event.client().isEmpty() ? null : Client.of(event.client()),
+                    event.heldMillis() == HistoryEvent.NONE ? null : event.heldMillis() / 1e3,
+                    event.exitStatus() == HistoryEvent.NONE ? null : event.exitStatus(),
+                    event.detail().isEmpty() ? null : event.detail());
+        }
+    }
+
+    record Server(
+            long timeMillis,
+            String version,
+            String durability,
+            double uptimeSeconds,
+            List<Port> ports,
+            long heapUsedBytes,
+            long heapMaxBytes,
+            List<Node> nodes,
+            List<Happened> events,
+            List<LockRates.Second> rates) {}
+
+    record Node(String name, String address, boolean leads, boolean answers, double silentSeconds, long entry) {
+        static Node of(ClusterControl.Node node) {
+            return new Node(
+                    node.name(),
+                    node.address(),
+                    node.leads(),
+                    node.answers(),
+                    node.silentMillis() / MILLIS_PER_SECOND,
+                    node.entry());
+        }
+    }
+
+    record Port(String protocol, String address, int connections) {}
+
+    record Unlocked(int holders) {}
+
+    private static @Nullable Double secondsLeft(long leftNanos) {
+        return leftNanos == Long.MAX_VALUE ? null : leftNanos / NANOS_PER_SECOND;
+    }
+}

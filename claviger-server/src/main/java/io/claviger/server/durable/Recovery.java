@@ -1,0 +1,164 @@
+package io.claviger.server.durable;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.EngineObserver;
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.SessionKind;
+import io.claviger.server.log.ClusterDirectory;
+import io.claviger.server.log.FileLog;
+import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.log.SnapshotTask;
+import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.spi.TimeSource;
+import io.netty.util.concurrent.EventExecutor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Restores the state from a log, or writes the first state into an empty one, and starts a {@link ReplicatedSequencer}
+ * on it.
+ */
+public final class Recovery {
+    /** The length that the closed part of the log must reach before a snapshot replaces it: 64 MiB. */
+    private static final long SNAPSHOT_LOG_BYTES = 64L << 20;
+
+    private Recovery() {}
+
+    /**
+     * Reads the state from a data directory that no other server uses, and keeps the state there. <b>Blocks</b> until
+     * the state is restored.
+     *
+     * @param executor the thread on which commands are applied. The caller closes it
+     * @param keptLease the lease that some grants get after the restart: grants without a lease whose client cannot
+     *     reconnect, see {@link SessionKind#KEPT}
+     * @param halt ends the process. Called when the log or the engine has failed, after which no command can be
+     *     answered
+     * @param observer sees the grants from now on
+     * @throws IOException if the directory is in use, damaged, written by a newer version, or cannot be written
+     */
+    public static ReplicatedSequencer start(
+            EventExecutor executor,
+            Path directory,
+            Duration keptLease,
+            Consumer<Throwable> halt,
+            EngineObserver observer)
+            throws IOException {
+        FileLog log = FileLog.open(directory);
+        try {
+            ReplicatedSequencer started =
+                    start(executor, executor::inEventLoop, new EventLoopTime(executor), log, keptLease, halt, observer);
+            var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, StateCopy::new);
+            return started;
+        } catch (IOException | RuntimeException | Error failed) {
+            log.close();
+            throw failed;
+        }
+    }
+
+    /**
+     * Reads the state from a log that only this server writes, or writes an initial state if the log is empty.
+     * <b>Blocks</b> until this is done.
+     *
+     * @param loop runs tasks on one thread, in their order
+     * @param isOnLoop returns whether the caller is on that thread
+     * @param time the clocks, and timers that run on that thread
+     * @throws IOException if the log cannot be read or written
+     */
+    public static ReplicatedSequencer start(
+            Executor loop,
+            BooleanSupplier isOnLoop,
+            TimeSource time,
+            ReplicatedLog log,
+            Duration keptLease,
+            Consumer<Throwable> halt,
+            EngineObserver observer)
+            throws IOException {
+        LoggedState state = new LoggedState(halt);
+        log.start(state);
+        return lead(loop, isOnLoop, time, log, state, new Takeover(Duration.ZERO, keptLease), observer);
+    }
+
+    /**
+     * How a server treats the sessions that were opened before it began to apply commands.
+     *
+     * @param connectionsEndAfter after this time, sessions end if their clients cannot reconnect
+     * @param keptLease the lease for the grants of {@link SessionKind#KEPT} sessions, whose clients cannot reconnect either
+     */
+    public record Takeover(Duration connectionsEndAfter, Duration keptLease) {}
+
+    /**
+     * Begins to apply commands to the state of a log to which this server may append. <b>Blocks</b> until an empty log
+     * has an initial state.
+     *
+     * @throws IOException if the log cannot be written
+     */
+    public static ReplicatedSequencer lead(
+            Executor loop,
+            BooleanSupplier isOnLoop,
+            TimeSource time,
+            ReplicatedLog log,
+            LoggedState state,
+            Takeover takeover,
+            EngineObserver observer)
+            throws IOException {
+        Command.LimitMemory limits =
+                VolatileSequencer.limits(Runtime.getRuntime().maxMemory());
+        if (state.machine() == null) {
+            begin(log, newMachine(time.wallMillis()));
+        }
+        LockMachine machine = Objects.requireNonNull(state.machine(), "the log has confirmed the state");
+        machine.observe(observer);
+        ReplicatedSequencer leading = new ReplicatedSequencer(loop, isOnLoop, time, log, state.halt(), machine);
+        state.leadBy(leading);
+        loop.execute(() -> leading.takeOver(limits, takeover.connectionsEndAfter(), takeover.keptLease()));
+        return leading;
+    }
+
+    /** Like the other method, on an event loop of Netty. */
+    public static ReplicatedSequencer lead(
+            EventExecutor executor, ReplicatedLog log, LoggedState state, Takeover takeover, EngineObserver observer)
+            throws IOException {
+        return lead(executor, executor::inEventLoop, new EventLoopTime(executor), log, state, takeover, observer);
+    }
+
+    /**
+     * Writes the first state of a cluster into its log: the data of the single server that it was before, or an empty
+     * state. <b>Blocks</b> until this is durable.
+     *
+     * @throws IOException if the data cannot be read, or the log cannot be written
+     */
+    public static void begin(ReplicatedLog log, ClusterDirectory directory) throws IOException {
+        StateCopy before = new StateCopy();
+        if (directory.hasDataOfOneServer()) {
+            directory.readDataOfOneServer(before);
+        }
+        begin(
+                log,
+                before.isEmpty() ? newMachine(System.currentTimeMillis()) : Objects.requireNonNull(before.machine()));
+    }
+
+    private static LockMachine newMachine(long wallMillis) {
+        Command.LimitMemory limits =
+                VolatileSequencer.limits(Runtime.getRuntime().maxMemory());
+        long start = Math.max(1, wallMillis * 1000);
+        return new LockMachine(start, new SecureRandom().nextLong(), limits.recordBytes(), limits.allBytes());
+    }
+
+    /** Writes the first entries of a new log, which contain the state. <b>Blocks</b> until they are durable. */
+    static void begin(ReplicatedLog log, LockMachine machine) throws IOException {
+        try {
+            for (byte[] entry : LogEntry.beginning(machine.snapshot())) {
+                log.append(entry).toCompletableFuture().join();
+            }
+        } catch (CompletionException failed) {
+            throw new IOException("the log cannot be written: " + failed.getCause(), failed);
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.claviger.server.sequencer;
+
+import io.netty.util.concurrent.EventExecutor;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** The engine's thread. Tasks from other threads are queued; tasks from this thread run at once. */
+public record MachineLoop(EventExecutor executor) {
+    /** How long the engine may take to answer. After that, the outcome of a command counts as unknown. */
+    private static final long ANSWER_MILLIS = 3_000;
+
+    /** Returns whether the caller runs on the engine's thread. */
+    public boolean isHere() {
+        return executor.inEventLoop();
+    }
+
+    /**
+     * Passes an answer on, on the engine's thread. If the answer is already there, this happens within the call.
+     *
+     * @param unknown runs instead if the answer fails or does not come within 3 s; the command was perhaps applied
+     */
+    public <T> void await(CompletionStage<T> answer, Consumer<T> then, Consumer<Throwable> unknown) {
+        CompletableFuture<T> future = answer.toCompletableFuture();
+        if (future.isDone() && !future.isCompletedExceptionally()) {
+            then.accept(future.join());
+            return;
+        }
+        future.copy()
+                .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                .whenComplete((value, failure) -> run(() -> {
+                    if (failure == null) {
+                        then.accept(value);
+                    } else {
+                        unknown.accept(failure);
+                    }
+                }));
+    }
+
+    /**
+     * Runs an action on the engine's thread: within this call if the caller is on that thread, otherwise as a queued
+     * task. If the server is closing, the action does not run.
+     */
+    public void run(Runnable action) {
+        if (executor.inEventLoop()) {
+            action.run();
+            return;
+        }
+        try {
+            executor.execute(action);
+        } catch (RejectedExecutionException stopped) {
+            // The server is closing. All calls end with it, so no answer is expected.
+            return;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package io.claviger.server.sequencer;
+
+import io.claviger.engine.Event;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The observers of the sessions of a sequencer. Confined to the sequencer's thread. */
+public final class Observers {
+    private static final Logger log = LoggerFactory.getLogger(Observers.class);
+
+    private final LongObjectMap<Consumer<Event.Notice>> bySession = new LongObjectHashMap<>();
+
+    /** Creates an empty set. */
+    public Observers() {}
+
+    /** Adds the observer of a session. Replaces an earlier one. */
+    public void add(long session, Consumer<Event.Notice> observer) {
+        bySession.put(session, observer);
+    }
+
+    /** Removes the observer of a session. */
+    public void remove(long session) {
+        bySession.remove(session);
+    }
+
+    /** Passes a notice to the observer of its session, if there is one. */
+    public void tell(Event.Notice notice) {
+        Consumer<Event.Notice> observer = bySession.get(notice.session());
+        if (observer != null) {
+            try {
+                observer.accept(notice);
+            } catch (RuntimeException broken) {
+                // A failure of one observer must not keep notices from the others.
+                log.error("An observer failed", broken);
+            } catch (OutOfMemoryError full) {
+                log.error("An observer failed for lack of memory: {}", full.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package io.claviger.server.sequencer;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.LockMachine;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Connects the fronts with the lock engine. Puts the commands of all fronts into one order, applies them, and sends
+ * notices to the sessions of this server.
+ *
+ * <p><b>Blocking.</b> Only {@link #close()} may block.
+ *
+ * <p><b>Order.</b> Commands submitted by one thread are applied in the order of the calls. Replies and notices come in
+ * the order of the commands: the reply to a command, then its notices, then the reply to the next command. If the stage
+ * is complete when {@link #submit} returns, the reply counts as sent at that moment. Callbacks of stages and observers
+ * may submit commands. These are applied after all earlier replies and notices are sent.
+ *
+ * <p>Thread-safe.
+ */
+public interface Sequencer extends AutoCloseable {
+
+    /**
+     * Applies a command after all earlier ones.
+     *
+     * <p><b>Failure.</b> If the stage fails or never completes, it is unknown whether the command was applied. The
+     * caller then ends the session, which releases a possible grant. The sequencer never submits a command twice.
+     *
+     * @return the reply; the stage may complete after this method returns
+     */
+    CompletionStage<Event.Reply> submit(Command command);
+
+    /**
+     * Adds a session. From now on its notices go to the observer, on a thread of the sequencer. Must be called before
+     * the command that opens the session.
+     */
+    void subscribe(long session, Consumer<Event.Notice> observer);
+
+    /** Stops the notices of a session. Does not end the session. */
+    void unsubscribe(long session);
+
+    /**
+     * Reads the state of the engine between two commands, with its time brought up to date. The function must neither
+     * change the engine nor keep a reference to it.
+     */
+    <T> CompletionStage<T> query(Function<LockMachine, T> question);
+
+    /** Rejects all further commands. Closing twice is harmless. */
+    @Override
+    void close();
+
+    /** Passes an answer to a callback. If the answer is already there, this happens within the call and is cheaper. */
+    static <T> void pass(CompletionStage<T> stage, Consumer<T> then, Consumer<Throwable> failed) {
+        CompletableFuture<T> future = stage.toCompletableFuture();
+        if (future.isDone() && !future.isCompletedExceptionally()) {
+            then.accept(future.join());
+            return;
+        }
+        stage.whenComplete((value, failure) -> {
+            if (failure != null) {
+                failed.accept(failure);
+            } else {
+                then.accept(value);
+            }
+        });
+    }
+}

@@ -1,0 +1,79 @@
+package io.claviger.server;
+
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the packages of the server depend on each other in one direction only. */
+class ServerArchitectureTest {
+    private static final String ROOT = "io.claviger.server";
+
+    /** The packages from the top down. A row may use itself, the rows below it, and the settings. */
+    private static final List<String> ROWS = List.of(
+            "text wire grpc http",
+            "cluster raft",
+            "admin ldlm",
+            "history durable",
+            "metrics",
+            "sequencer",
+            "net security log");
+
+    private static final DescribedPredicate<JavaClass> SETTINGS = belongToAnyOf(
+            ServerConfig.class,
+            ClusterConfig.class,
+            LdlmConfig.class,
+            SocketConfig.class,
+            ListenAddress.class,
+            FrontAddress.class);
+
+    /** The classes that start a server. They share the root package with the settings, and may use every package. */
+    private static final DescribedPredicate<JavaClass> START =
+            belongToAnyOf(ClavigerServer.class, Fronts.class, ClusterService.class, Service.class);
+
+    private static final JavaClasses SERVER = new ClassFileImporter()
+            .withImportOption(new ImportOption.DoNotIncludeTests())
+            .importPackages(ROOT);
+
+    @Test
+    void packagesFormNoCycle() {
+        slices().matching("io.claviger.(**)")
+                .should()
+                .beFreeOfCycles()
+                .ignoreDependency(START, alwaysTrue())
+                .check(SERVER);
+    }
+
+    @Test
+    void noRowUsesARowAboveIt() {
+        LayeredArchitecture layers = layeredArchitecture()
+                .consideringOnlyDependenciesInLayers()
+                .ensureAllClassesAreContainedInArchitecture()
+                .ignoreDependency(alwaysTrue(), SETTINGS)
+                .layer(ROOT)
+                .definedBy(resideInAPackage(ROOT))
+                .whereLayer(ROOT)
+                .mayNotBeAccessedByAnyLayer();
+        for (int i = 0; i < ROWS.size(); i++) {
+            String row = ROWS.get(i);
+            String[] packages = Stream.of(row.split(" ", -1))
+                    .map(name -> ROOT + "." + name + "..")
+                    .toArray(String[]::new);
+            String[] above =
+                    Stream.concat(Stream.of(ROOT), ROWS.stream().limit(i)).toArray(String[]::new);
+            layers = layers.layer(row).definedBy(packages).whereLayer(row).mayOnlyBeAccessedByLayers(above);
+        }
+        layers.check(SERVER);
+    }
+}
