@@ -463,7 +463,7 @@
       </properties>
       <modules>
         <!-- Its driver for browsers has 190 MB, which the usual build does not need. -->
-        <module>browser</module>
+        <module>lab/console-tests</module>
       </modules>
     </profile>
   </profiles>

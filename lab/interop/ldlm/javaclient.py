@@ -1,4 +1,4 @@
-"""Our own client of LDLM, LdlmClient, driven by io.claviger.lab.LdlmDriver."""
+"""Our own client of LDLM, LdlmClient, driven by io.claviger.lab.interop.LdlmDriver."""
 
 import laboratory
 

@@ -1,4 +1,4 @@
-"""Drives the original lynk by lines of JSON; see ../../driver.py. The same requests are answered by io.claviger.lab.DrivenLynk.
+"""Drives the original lynk by lines of JSON; see ../../driver.py. The same requests are answered by io.claviger.lab.interop.DrivenLynk.
 
 What a driver does: open (client, table, host), acquire (lock, name, lease_duration, max_wait_seconds, no_refresh), refresh,
 release and serialize (lock; the last one answers text), deserialize (lock, text), contend (name, times, file, section and

@@ -1,5 +1,5 @@
 // Package driver is what the drivers of dynalock 1 and 2 have in common: requests and answers in lines of JSON. See
-// ../../../driver.py, and io.claviger.lab.DrivenDynalock, which answers the same requests with our own client.
+// ../../../driver.py, and io.claviger.lab.interop.DrivenDynalock, which answers the same requests with our own client.
 package driver
 
 import (

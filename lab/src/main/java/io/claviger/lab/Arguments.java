@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The {@code name=value} arguments of a program. Each is read once. Arguments that are never read are an error. */
-final class Arguments {
+public final class Arguments {
     private final Map<String, String> given = new HashMap<>();
 
     /**
@@ -12,7 +12,7 @@ final class Arguments {
      *
      * @throws IllegalArgumentException if an argument does not have the form {@code name=value}
      */
-    Arguments(String... words) {
+    public Arguments(String... words) {
         for (String word : words) {
             int equals = word.indexOf('=');
             if (equals < 1) {
@@ -22,7 +22,7 @@ final class Arguments {
         }
     }
 
-    String text(String name, String absent) {
+    public String text(String name, String absent) {
         String value = given.remove(name);
         return value == null ? absent : value;
     }
@@ -32,7 +32,7 @@ final class Arguments {
      *
      * @throws IllegalArgumentException if it is missing
      */
-    String text(String name) {
+    public String text(String name) {
         String value = given.remove(name);
         if (value == null) {
             throw new IllegalArgumentException("missing: " + name + "=");
@@ -45,7 +45,7 @@ final class Arguments {
      *
      * @throws IllegalArgumentException if it is not a number or out of range
      */
-    long number(String name, long absent, long min, long max) {
+    public long number(String name, long absent, long min, long max) {
         String value = given.remove(name);
         return value == null ? absent : parse(name, value, min, max);
     }
@@ -55,7 +55,7 @@ final class Arguments {
      *
      * @throws IllegalArgumentException if there are unknown arguments
      */
-    void finish() {
+    public void finish() {
         if (!given.isEmpty()) {
             throw new IllegalArgumentException("unknown: " + given.keySet());
         }

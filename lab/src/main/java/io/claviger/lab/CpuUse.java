@@ -3,20 +3,20 @@ package io.claviger.lab;
 import java.io.IOException;
 
 /** The processor time used so far by this JVM, by the measured server, and by all programs of the machine. */
-record CpuUse(long clientNanos, long serverNanos, long machineNanos) {
+public record CpuUse(long clientNanos, long serverNanos, long machineNanos) {
 
-    static CpuUse now(long serverPid) throws IOException {
+    public static CpuUse now(long serverPid) throws IOException {
         return new CpuUse(
                 ProcessCpu.of(ProcessHandle.current()), ProcessCpu.withChildren(serverPid), ProcessCpu.machine());
     }
 
-    CpuUse since(CpuUse before) {
+    public CpuUse since(CpuUse before) {
         return new CpuUse(
                 clientNanos - before.clientNanos, serverNanos - before.serverNanos, machineNanos - before.machineNanos);
     }
 
     /** Adds the processor time for each operation, and the share of the machine that other programs used. */
-    void describe(JsonLine line, String unit, long operations, double seconds) {
+    public void describe(Result line, String unit, long operations, double seconds) {
         double all = seconds * 1e9 * Runtime.getRuntime().availableProcessors();
         line.put("client_cpu_us_per_" + unit, clientNanos / 1e3 / operations)
                 .put("server_cpu_us_per_" + unit, serverNanos / 1e3 / operations)

@@ -4,22 +4,22 @@ package io.claviger.lab;
  * The time window of a measurement, on the clock of {@link System#nanoTime()}. Each cycle counts in the window in which it ends, so the
  * errors at both edges cancel out.
  */
-record CycleWindow(long fromNanos, long toNanos) {
+public record CycleWindow(long fromNanos, long toNanos) {
 
-    static CycleWindow after(long settleMillis, long measureMillis) {
+    public static CycleWindow after(long settleMillis, long measureMillis) {
         long from = System.nanoTime() + settleMillis * 1_000_000;
         return new CycleWindow(from, from + measureMillis * 1_000_000);
     }
 
-    boolean contains(long nanos) {
+    public boolean contains(long nanos) {
         return nanos - fromNanos >= 0 && nanos - toNanos < 0;
     }
 
-    boolean isOver(long nanos) {
+    public boolean isOver(long nanos) {
         return nanos - toNanos >= 0;
     }
 
-    double seconds() {
+    public double seconds() {
         return (toNanos - fromNanos) / 1e9;
     }
 }

@@ -1,11 +1,15 @@
 package io.claviger.lab;
 
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * The options of a {@link MortalHolder}.
  *
  * @param leaseMillis the lease, renewed by the client; 0 = none
  */
-record HolderOptions(String at, String name, long leaseMillis) {
+public record HolderOptions(String at, String name, long leaseMillis) {
 
     static final String USAGE = "MortalHolder at=URI name=N [lease=0 (ms, 0 = none)]";
 
@@ -25,5 +29,19 @@ record HolderOptions(String at, String name, long leaseMillis) {
     /** Returns the arguments that {@link #parse} reads. */
     String[] words() {
         return new String[] {"at=" + at, "name=" + name, "lease=" + leaseMillis};
+    }
+
+    /** Returns the command that starts a {@link MortalHolder} with these options. */
+    public List<String> command() {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx128m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                MortalHolder.class.getName()));
+        command.addAll(List.of(words()));
+        return command;
     }
 }

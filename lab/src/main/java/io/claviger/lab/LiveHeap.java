@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /** Measures the heap that is in use after a garbage collection. */
-final class LiveHeap {
+public final class LiveHeap {
     private static final int COLLECTIONS = 3;
 
     private LiveHeap() {}
 
     /** Returns the heap in use by this JVM. Needs the serial collector, which frees all garbage on request. */
-    static long own() {
+    public static long own() {
         for (int i = 0; i < COLLECTIONS; i++) {
             System.gc();
         }
@@ -24,7 +24,7 @@ final class LiveHeap {
      * Returns the heap in use by another JVM of this user. It comes from the class histogram of {@code jcmd}, which counts live objects
      * only. Returns 0 for the process id 0.
      */
-    static long of(long pid) throws IOException, InterruptedException {
+    public static long of(long pid) throws IOException, InterruptedException {
         if (pid == 0) {
             return 0;
         }

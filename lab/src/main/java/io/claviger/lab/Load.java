@@ -5,21 +5,21 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
 /** Runs a lab program. Wrong arguments end it with exit status 2, and a failure ends it with status 1 and a one-line message. */
-final class Load {
+public final class Load {
     private Load() {}
 
     /** The body of a lab program. */
-    interface Body {
+    public interface Body {
         /** Returns whether the measured service worked correctly. */
         boolean run() throws IOException, InterruptedException, ExecutionException, TimeoutException;
     }
 
     /** Reads the arguments of a program. */
-    interface Reader {
+    public interface Reader {
         Body read();
     }
 
-    static void main(String program, String usage, Reader reader) {
+    public static void main(String program, String usage, Reader reader) {
         Body body;
         try {
             body = reader.read();

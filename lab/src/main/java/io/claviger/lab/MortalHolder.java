@@ -4,6 +4,7 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.lab.bench.client.HolderDeath;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -15,10 +16,10 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class MortalHolder {
     /** The first word of the line that reports that the lock is held. */
-    static final String HELD = "held";
+    public static final String HELD = "held";
 
     /** The first word of the last line. */
-    static final String LOST = "lost";
+    public static final String LOST = "lost";
 
     private static final long STEP_MILLIS = 1;
     private static final long LISTENER_PATIENCE_SECONDS = 10;

@@ -1,0 +1,82 @@
+package io.claviger.lab.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+
+import com.microsoft.playwright.assertions.LocatorAssertions.HasCountOptions;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.ServerAddress;
+import io.claviger.server.ClavigerServer;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.ServerConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Looks at a cluster of three nodes while one of them fails. */
+class ClusterConsoleE2eTest extends BrowserTest {
+    @TempDir
+    Path folder;
+
+    private final Map<String, ServerAddress> members = new TreeMap<>();
+
+    ClusterConsoleE2eTest() {
+        for (String name : new String[] {"a", "b", "c"}) {
+            members.put(name, new ServerAddress("127.0.0.1", freePort()));
+        }
+    }
+
+    /** Returns a port below those that the system gives to others in the meantime. */
+    private static int freePort() {
+        while (true) {
+            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
+            try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return probe.getLocalPort();
+            } catch (IOException taken) {
+                // Another port is tried.
+            }
+        }
+    }
+
+    private ClavigerServer node(String name) throws Exception {
+        ClavigerServer node = start(ServerConfig.builder()
+                .dataDirectory(folder.resolve(name))
+                .cluster(new ClusterConfig(name, members, Optional.empty())));
+        open.add(node);
+        return node;
+    }
+
+    @Test
+    void theHistoryGoesOnWhenAnotherNodeLeads() throws Exception {
+        // The first node founds the cluster, and leads it.
+        ClavigerServer leader = node("a");
+        node("b");
+        server.close();
+        server = node("c");
+        try (LockClient client = client("flyway", "db-1");
+                Lease lease = client.lock("db/migrate").acquire()) {
+            Thread.sleep(1_100);
+            lease.release();
+        }
+        visit("server");
+        assertShows(main(), "All 3 nodes are up");
+        // Each node has told the leader about its start.
+        assertThat(page.getByText("Started")).hasCount(3, new HasCountOptions().setTimeout(PATIENCE_MILLIS));
+        shoot("cluster");
+        // The other nodes ask for new events every 5 seconds.
+        Thread.sleep(6_000);
+        leader.close();
+        assertShows(main(), "Node a does not answer");
+        assertShows(main(), "If another node fails, no lock can be taken until one is back.");
+        shoot("cluster-failure");
+        visit("events?lock=db%2Fmigrate");
+        assertShows(main(), "flyway on db-1");
+    }
+}

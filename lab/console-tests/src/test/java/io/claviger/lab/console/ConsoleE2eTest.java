@@ -1,0 +1,152 @@
+package io.claviger.lab.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.options.AriaRole;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.kv.Value;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Uses the console as an operator does. */
+class ConsoleE2eTest extends BrowserTest {
+    @Test
+    void aContendedLockAppearsAndItsQueueShrinks() throws Exception {
+        visit("");
+        assertShows(main(), "No lock is held");
+        shoot("empty");
+        Lease held = client("flyway", "db-1").lock("db/migrate").acquire();
+        CompletableFuture<Lease> next =
+                client("rails", "web-1").lock("db/migrate").acquireAsync();
+        CompletableFuture<Lease> last =
+                client("psql", "bastion").lock("db/migrate").acquireAsync();
+        assertShows(main(), "2 clients wait for 1 lock");
+        assertShows(main(), "held by flyway on db-1");
+        held.close();
+        next.join();
+        assertShows(main(), "1 client waits for 1 lock");
+        next.join().close();
+        last.join();
+        assertShows(main(), "No client waits for a lock");
+    }
+
+    @Test
+    void aForcedReleaseAsksFirstAndPassesTheLockOn() throws Exception {
+        Lease held = client("claviger run flyway", "db-1").lock("db/migrate").acquire();
+        held.onLost(reason -> held.close());
+        CompletableFuture<Lease> next =
+                client("rails", "web-1").lock("db/migrate").acquireAsync();
+        visit("lock/db%2Fmigrate");
+        assertShows(main(), "flyway on db-1 has held this lock for");
+        press("Force release…");
+        Locator dialog = page.getByRole(AriaRole.DIALOG);
+        assertShows(dialog, "Stop flyway on db-1?");
+        assertShows(dialog, "rails on web-1 gets the lock");
+        assertThat(page.getByText("Cancel")).isFocused();
+        shoot("release");
+        press("Stop flyway");
+        assertShows(main(), "rails on web-1 has held this lock");
+        assertShows(main(), "by the console at 127.0.0.1");
+        assertThat(next.join().token().value()).isPositive();
+    }
+
+    @Test
+    void aForcedReleaseIsNoUseIfTheHolderHasFinished() throws Exception {
+        Lease held = client("flyway", "db-1").lock("db/migrate").acquire();
+        visit("lock/db%2Fmigrate");
+        press("Force release…");
+        held.close();
+        press("Stop flyway");
+        assertShows(page.getByRole(AriaRole.DIALOG), "flyway does not hold the lock any more. Nothing has changed.");
+        page.keyboard().press("Escape");
+        assertShows(main(), "This lock is free");
+    }
+
+    @Test
+    void theTreeShowsWhoWaitsInTheEnd() throws Exception {
+        LockClient sidekiq = client("sidekiq", "worker-7");
+        LockClient export = client("export.py", "batch-1");
+        LockClient ledger = client("ledger-close", "batch-3");
+        client("flyway", "db-1").lock("db/migrate").acquire();
+        sidekiq.lock("orders/outbox").acquire();
+        export.lock("billing/export").acquire();
+        ledger.lock("billing/ledger").acquire();
+        List<CompletableFuture<Lease>> waits = List.of(
+                sidekiq.lock("db/migrate").acquireAsync(),
+                client("relay", "relay-1").lock("orders/outbox").acquireAsync(),
+                export.lock("billing/ledger").acquireAsync(),
+                ledger.lock("billing/export").acquireAsync());
+        visit("");
+        Locator outer = page.locator("tbody").filter(new Locator.FilterOptions().setHasText("db/migrate"));
+        assertShows(outer, "orders/outbox");
+        assertShows(outer, "relay on relay-1");
+        assertShows(main(), "They wait for each other");
+        assertThat(page.locator("tbody")).hasCount(2);
+        assertThat(waits).noneMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    void hostileNamesAreOnlyTextInEveryView() throws Exception {
+        String program = "<img src=x onerror=alert(1)>";
+        LockClient client = client(program, "host");
+        List<String> names = List.of(
+                "<script>alert(\"held\")</script>", "invoice/\u202Efdp.exe", "\uD83C\uDF89\uD83D\uDD10".repeat(30));
+        for (String name : names) {
+            client.lock(name).acquire();
+            var unused = client("<b>waits</b>", "</td>").lock(name).acquireAsync();
+            client.keyValues().put(name, Value.text("x"));
+        }
+        for (String view : List.of("", "locks", "sessions", "records", "events", "server")) {
+            visit(view);
+            assertThat(page.locator("main h1").first()).isVisible();
+            assertThat(page.locator("img, b, script:not([src])")).hasCount(0);
+        }
+        visit("locks");
+        assertShows(main(), names.get(0));
+        assertShows(main(), "invoice/U+202Efdp.exe");
+        page.getByText("invoice/").click();
+        assertThat(page.locator("h1")).hasText("invoice/U+202Efdp.exe");
+        press("Force release…");
+        assertShows(page.getByRole(AriaRole.DIALOG), "Stop " + program + " on host?");
+        assertThat(page.locator("img, b, script:not([src])")).hasCount(0);
+        shoot("hostile");
+    }
+
+    @Test
+    void theKeyboardIsEnough() throws Exception {
+        client("flyway", "db-1").lock("db/migrate").acquire();
+        client("rails", "web-1").lock("web/deploy").acquire();
+        visit("");
+        assertThat(page.locator("main h1")).isVisible();
+        page.keyboard().press("/");
+        page.keyboard().type("web");
+        assertShows(main(), "1–1 of 1");
+        page.keyboard().press("Escape");
+        page.keyboard().press("j");
+        page.keyboard().press("Enter");
+        assertShows(main(), "rails on web-1 has held this lock");
+        page.keyboard().press("Escape");
+        assertShows(main(), "1–1 of 1");
+    }
+
+    @Test
+    void backLeadsToTheSameSearch() throws Exception {
+        LockClient client = client("checkout", "shop-1");
+        client.lock("orders/1").acquire();
+        client.lock("stock/1").acquire();
+        visit("locks");
+        page.getByRole(AriaRole.SEARCHBOX).fill("orders");
+        assertShows(main(), "1–1 of 1");
+        page.getByText("orders/1").click();
+        assertShows(main(), "checkout on shop-1 has held this lock");
+        page.goBack();
+        assertThat(page.getByRole(AriaRole.SEARCHBOX)).hasValue("orders");
+        assertShows(main(), "1–1 of 1");
+        page.goForward();
+        assertShows(main(), "checkout on shop-1 has held this lock");
+    }
+}

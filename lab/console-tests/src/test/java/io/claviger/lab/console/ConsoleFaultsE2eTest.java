@@ -1,0 +1,87 @@
+package io.claviger.lab.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.LocatorAssertions.IsVisibleOptions;
+import com.microsoft.playwright.options.AriaRole;
+import io.claviger.server.ClavigerServer;
+import io.claviger.server.ServerConfig;
+import io.claviger.server.ServerStartException;
+import io.claviger.server.security.Security;
+import org.junit.jupiter.api.Test;
+
+/** Takes away the server, or the password. */
+class ConsoleFaultsE2eTest extends BrowserTest {
+    /** Starts the server again, at the address that the browser knows. */
+    private void restart(Security security) throws ServerStartException {
+        int http = port("HTTP");
+        server.close();
+        server = ClavigerServer.start(ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(ServerConfig.OFF)
+                .httpPort(http)
+                .security(security)
+                .build());
+    }
+
+    private static Security password(String password) {
+        return Security.builder().password(password).build();
+    }
+
+    private static void signIn(Page tab, String password) {
+        tab.getByLabel("Password").fill(password);
+        tab.keyboard().press("Enter");
+    }
+
+    @Test
+    void aLostConnectionIsShownAndRecovers() throws Exception {
+        client("flyway", "db-1").lock("db/migrate").acquire();
+        visit("locks");
+        assertShows(main(), "db/migrate");
+        int http = port("HTTP");
+        server.close();
+        Locator banner = page.getByRole(AriaRole.ALERT);
+        assertShows(banner, "No answer from 127.0.0.1");
+        assertShows(main(), "db/migrate");
+        shoot("lost");
+        server = ClavigerServer.start(ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(ServerConfig.OFF)
+                .httpPort(http)
+                .build());
+        assertThat(banner).not().isVisible(new IsVisibleOptions().setTimeout(PATIENCE_MILLIS));
+    }
+
+    @Test
+    void aWrongPasswordIsExplained() throws Exception {
+        restart(password("right"));
+        visit("");
+        assertShows(main(), "Sign in to");
+        signIn(page, "wrong");
+        assertShows(page.getByRole(AriaRole.ALERT), "Wrong password");
+        shoot("password");
+        signIn(page, "right");
+        assertShows(main(), "No lock is held");
+        page.reload();
+        assertShows(main(), "No lock is held");
+    }
+
+    @Test
+    void aChangedPasswordIsAskedForOnceInAllTabs() throws Exception {
+        restart(password("first"));
+        visit("");
+        signIn(page, "first");
+        assertShows(main(), "No lock is held");
+        Page second = newTab(page.context());
+        second.navigate(url("records"));
+        assertShows(second.locator("main"), "No record is stored");
+        restart(password("second"));
+        assertShows(page.getByRole(AriaRole.ALERT), "The password of the server has changed.");
+        assertShows(second.getByRole(AriaRole.ALERT), "The password of the server has changed.");
+        signIn(page, "second");
+        assertShows(main(), "No lock is held");
+        assertShows(second.locator("main"), "No record is stored");
+    }
+}

@@ -1,0 +1,45 @@
+package io.claviger.lab.bench.client;
+
+import io.claviger.lab.Arguments;
+
+/**
+ * One measurement of {@link CycleLoad}.
+ *
+ * @param settleMillis how long the load runs before the measurement
+ * @param measureMillis the length of the measurement
+ */
+record CycleTurn(Names names, int threads, long settleMillis, long measureMillis) {
+    static final String USAGE = "names=own|one [threads=16] [settle=200] [measure=500]; times in ms";
+
+    /** The lock names that the threads use. */
+    enum Names {
+        /** Each thread uses its own name. */
+        OWN,
+        /** All threads use the same name. */
+        ONE
+    }
+
+    /**
+     * Reads a line of settings.
+     *
+     * @throws IllegalArgumentException if a setting is unknown, missing or invalid
+     */
+    static CycleTurn parse(String line) {
+        Arguments given = new Arguments(line.strip().split(" +", -1));
+        CycleTurn turn = new CycleTurn(
+                names(given.text("names")),
+                (int) given.number("threads", 16, 1, 10_000),
+                given.number("settle", 200, 0, 600_000),
+                given.number("measure", 500, 1, 600_000));
+        given.finish();
+        return turn;
+    }
+
+    private static Names names(String text) {
+        return switch (text) {
+            case "own" -> Names.OWN;
+            case "one" -> Names.ONE;
+            default -> throw new IllegalArgumentException("names is own or one, not '" + text + "'");
+        };
+    }
+}

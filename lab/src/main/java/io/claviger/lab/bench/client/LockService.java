@@ -1,0 +1,39 @@
+package io.claviger.lab.bench.client;
+
+/** A lock service, as the threads of one client process share it. Close it after the locks of its threads. */
+interface LockService extends AutoCloseable {
+    /** Opens a lock for a single thread. */
+    ThreadLock open(String name);
+
+    @Override
+    void close();
+
+    /** A lock that a single thread uses. */
+    interface ThreadLock extends AutoCloseable {
+
+        /** Blocks until this thread holds the lock. */
+        void acquire() throws InterruptedException;
+
+        /** Returns when the service has confirmed that the lock is free. Fails if the lock was not held. */
+        void release();
+
+        @Override
+        void close();
+    }
+
+    /**
+     * Opens the service with the given name.
+     *
+     * @param name {@code claviger}, {@code redis} or {@code postgres}
+     * @param address a URI for Claviger, a port on 127.0.0.1 for the others
+     * @throws IllegalArgumentException if there is no such service
+     */
+    static LockService open(String name, String address) {
+        return switch (name) {
+            case "claviger" -> new ClavigerService(address);
+            case "redis" -> new RedisService(Integer.parseInt(address));
+            case "postgres" -> new PostgresService(Integer.parseInt(address));
+            default -> throw new IllegalArgumentException("service is claviger, redis or postgres, not '" + name + "'");
+        };
+    }
+}

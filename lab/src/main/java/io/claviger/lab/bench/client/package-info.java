@@ -1,0 +1,5 @@
+/** Benchmarks of the Java client, and of locks on Redis and PostgreSQL for comparison. */
+@NullMarked
+package io.claviger.lab.bench.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Benchmarks of the text protocol. */
+@NullMarked
+package io.claviger.lab.bench.text;
+
+import org.jspecify.annotations.NullMarked;

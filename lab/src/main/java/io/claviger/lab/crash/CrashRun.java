@@ -1,0 +1,390 @@
+package io.claviger.lab.crash;
+
+import io.claviger.ClavigerException;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.RejectedException;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteConfig;
+import io.claviger.kv.Value;
+import io.claviger.lab.Arguments;
+import io.claviger.lab.HolderOptions;
+import io.claviger.lab.Load;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+
+/** Disturbs a durable server while clients use it, and checks that it keeps the rules of {@code docs/SPEC.md}. */
+public final class CrashRun {
+    /** The limit for a new grant of a free lock after a disturbance. The session of a dead client ends within 15 s. */
+    static final long LIMIT_SECONDS = 20;
+
+    private static final String USAGE = "CrashRun program=FILE folder=DIR ports=N,N"
+            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [disk=DIR] [faketime=FILE] [network=0] (1 = its own)";
+
+    /** A lease of 15 s survives a pause of this length. The client renews it every 5 s, and its validity ends 0.3 s early. */
+    private static final long HARMLESS_MILLIS = 9_000;
+
+    /** Longer than all leases and sessions. They would expire if renewals were not confirmed while the disk is full. */
+    private static final long FULL_DISK_MILLIS = 16_000;
+
+    /** More data than the log can store on a full disk. */
+    private static final int FLOOD_WRITES = 100;
+
+    private static final int FLOOD_BYTES = 384 << 10;
+
+    /** Maximum number of violations to print, because all clients may report the same defect again and again. */
+    private static final int MAX_SHOWN = 20;
+
+    private enum Accident {
+        KILL,
+        KILL_AND_WAIT,
+        KILL_ALL,
+        TERMINATE,
+        PAUSE,
+        CLIENT_DEATH,
+        FULL_DISK,
+        SLOW_DISK,
+        NEW_DISK,
+        CUT,
+        CLOCK
+    }
+
+    private final CrashServer server;
+    private final long rounds;
+    private final long minutes;
+    private final long seed;
+    private final Random random;
+    private final Set<Accident> possible = EnumSet.allOf(Accident.class);
+
+    private CrashRun(CrashServer server, long rounds, long minutes, long seed) {
+        this.server = server;
+        this.rounds = rounds;
+        this.minutes = minutes;
+        this.seed = seed;
+        random = new Random(seed);
+    }
+
+    /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
+    public static void main(String[] words) {
+        Load.main("CrashRun", USAGE, () -> {
+            Arguments given = new Arguments(words);
+            CrashServer server = new CrashServer(
+                    Path.of(given.text("program")),
+                    Path.of(given.text("folder")),
+                    Stream.of(given.text("ports").split(",", -1))
+                            .map(Integer::valueOf)
+                            .toList(),
+                    path(given.text("disk", "")),
+                    path(given.text("faketime", "")),
+                    given.number("network", 0, 0, 1) == 1);
+            CrashRun test = new CrashRun(
+                    server,
+                    given.number("rounds", 0, 0, 1_000_000),
+                    given.number("minutes", 0, 0, 100_000),
+                    given.number("seed", System.nanoTime() % 1_000_000, 0, Long.MAX_VALUE));
+            given.finish();
+            return test::run;
+        });
+    }
+
+    private static Optional<Path> path(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
+    }
+
+    private boolean run() throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        skip(Accident.CLOCK, server.hasMovableClock(), "libfaketime is not installed");
+        skip(Accident.SLOW_DISK, canTrace(), "strace is not installed");
+        if (server.isCluster()) {
+            possible.remove(Accident.FULL_DISK);
+            skip(Accident.CUT, server.hasNetwork(), "the firewall cannot be changed (this needs root and iptables)");
+        } else {
+            skip(Accident.FULL_DISK, server.hasSmallDisk(), "no small file system could be mounted (this needs root)");
+            possible.removeAll(EnumSet.of(Accident.KILL_ALL, Accident.NEW_DISK, Accident.CUT));
+        }
+        server.start();
+        awaitGrant("start");
+        CrashLoad load = new CrashLoad(server, seed);
+        int done = repeat(load);
+        // After a violation, the remaining locks are not checked, and the data directory stays as it is.
+        if (load.violations().isEmpty()) {
+            load.stop();
+            checkNothingIsLeft(load);
+        }
+        List<String> violations = load.violations();
+        violations.stream().limit(MAX_SHOWN).forEach(violation -> System.out.println("VIOLATION " + violation));
+        System.out.println(done + " rounds, " + load.grants() + " grants, " + load.writes() + " writes, "
+                + violations.size() + " violations");
+        System.out.println("seed " + seed + "; repeat with: lab/crash run --rounds " + done + " --seed " + seed);
+        return violations.isEmpty();
+    }
+
+    /** Runs rounds until the limit or the first violation. Returns the number of rounds. */
+    private int repeat(CrashLoad load) throws InterruptedException {
+        long end = minutes == 0 ? Long.MAX_VALUE : TimeUnit.MINUTES.toNanos(minutes);
+        long began = System.nanoTime();
+        int done = 0;
+        while ((rounds == 0 || done < rounds)
+                && System.nanoTime() - began < end
+                && load.violations().isEmpty()) {
+            done++;
+            try {
+                round(load, done);
+            } catch (IOException | ExecutionException | TimeoutException | ClavigerException failed) {
+                load.violation("round " + done + " ended early: " + failed);
+            }
+        }
+        return done;
+    }
+
+    private static boolean canTrace() throws InterruptedException {
+        try {
+            return new ProcessBuilder("strace", "-V")
+                            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                            .start()
+                            .waitFor()
+                    == 0;
+        } catch (IOException missing) {
+            return false;
+        }
+    }
+
+    private void skip(Accident accident, boolean isPossible, String reason) {
+        if (!isPossible) {
+            possible.remove(accident);
+            System.out.println("skip: the accident " + accident + ": " + reason);
+        }
+    }
+
+    // ------------------------------------------------------------------------------------------ a round
+
+    private void round(CrashLoad load, int number)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        try (LockClient client = LockClient.connect(server.uri())) {
+            KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
+            KeptLock awaited = new KeptLock(load, client, "awaited-" + number, CrashLoad.LEASE);
+            try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
+                awaited.addWaiter(admin);
+                awaited.addWaiter(admin);
+            }
+            List<Accident> choice = List.copyOf(possible);
+            Accident accident = choice.get(random.nextInt(choice.size()));
+            String where = server.chooseVictim(random);
+            long began = System.nanoTime();
+            String details = where + happen(accident, number);
+            awaitGrant("free-" + number);
+            long outageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+            System.out.printf(
+                    Locale.ROOT,
+                    "round %d: %s; a free lock was granted after %.1f s%n",
+                    number,
+                    details,
+                    outageMillis / 1e3);
+            boolean harmless = outageMillis <= HARMLESS_MILLIS || !stopsTheServer(accident);
+            try (LockClient fresh = LockClient.connect(server.uri())) {
+                load.checkRecords(fresh);
+                alone.check(fresh, harmless);
+                awaited.check(fresh, harmless);
+            }
+            load.checkProgress();
+            List<String> losses = load.takeLosses();
+            if (harmless && !losses.isEmpty()) {
+                load.violation("S6: clients lost locks although the outage was short: " + losses);
+            }
+        }
+    }
+
+    private static boolean stopsTheServer(Accident accident) {
+        return accident != Accident.CLIENT_DEATH && accident != Accident.FULL_DISK && accident != Accident.CLOCK;
+    }
+
+    /** Disturbs the server and returns a description. The server is running again afterwards, but may not be ready. */
+    private String happen(Accident accident, int number)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        int millis = random.nextInt(7_000);
+        switch (accident) {
+            case KILL, KILL_AND_WAIT -> {
+                long down = accident == Accident.KILL ? 0 : 1_000 + millis % 4_000;
+                server.kill();
+                Thread.sleep(down);
+                server.start();
+                return "kill -9, started again after " + down + " ms";
+            }
+            case KILL_ALL -> {
+                server.killAll();
+                server.start();
+                return "kill -9 of all nodes, started again at once";
+            }
+            case TERMINATE -> {
+                server.terminate();
+                server.start();
+                return "SIGTERM, started again at once";
+            }
+            case PAUSE -> {
+                server.pause(1_000 + millis);
+                return "SIGSTOP for " + (1_000 + millis) + " ms";
+            }
+            case CLIENT_DEATH -> {
+                loseClients("dead-" + number);
+                return "a client was killed, and a connection reset, while they held locks";
+            }
+            case FULL_DISK -> {
+                return "full disk, "
+                        + (fillDisk() ? "new locks and records were refused" : "not noticed by the server");
+            }
+            case SLOW_DISK -> {
+                long delay = 20L + millis % 500;
+                server.slowDisk(delay, 1_000 + millis);
+                return "each write to the disk took " + delay + " ms longer for " + (1_000 + millis) + " ms";
+            }
+            case NEW_DISK -> {
+                letIn(server.loseDisk());
+                return "kill -9, started again with an empty data directory, and let in";
+            }
+            case CUT -> {
+                return cutNetwork(millis, number);
+            }
+            case CLOCK -> {
+                int hours = millis % 49 - 24;
+                server.moveClock(hours);
+                Thread.sleep(2_000);
+                return "wall clock set to " + hours + " h from the real time";
+            }
+        }
+        throw new AssertionError(accident);
+    }
+
+    /** Lets a node back into the cluster that has lost its data. */
+    private void letIn(String node) throws IOException, InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+        while (true) {
+            try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
+                admin.letIn(node, "");
+                return;
+            } catch (ClavigerException notYet) {
+                if (System.nanoTime() - end > 0) {
+                    throw new IOException("node " + node + " was not let in: " + notYet.getMessage(), notYet);
+                }
+            }
+            Thread.sleep(100);
+        }
+    }
+
+    /** Cuts a node off. The others must go on. */
+    private String cutNetwork(int millis, int number)
+            throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        List<NodeNetwork.Cut> cuts = List.of(NodeNetwork.Cut.values());
+        NodeNetwork.Cut cut = cuts.get(millis % cuts.size());
+        long began = System.nanoTime();
+        server.cut(cut);
+        try {
+            awaitGrant("cut-" + number);
+            long outage = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+            Thread.sleep(millis);
+            return "network cut (" + cut.name().toLowerCase(Locale.ROOT) + ") for " + (outage + millis)
+                    + " ms, a free lock was granted after " + outage + " ms";
+        } finally {
+            server.repairNetwork();
+        }
+    }
+
+    /** Ends a Java process and a text connection that hold locks. Other clients must get these locks (L3). */
+    private void loseClients(String name) throws IOException, InterruptedException {
+        Process holder = new ProcessBuilder(new HolderOptions(server.uri(), name, 0).command())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        try (BufferedReader says =
+                        new BufferedReader(new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8));
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                BufferedReader answers =
+                        new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))) {
+            String held = says.readLine();
+            String granted = CrashLoad.ask(socket, answers, "lock,name:" + name + "-text");
+            if (held == null || !granted.equals("ok")) {
+                throw new IOException("the clients that should die got no locks: " + held + ", " + granted);
+            }
+            // With this setting, closing the socket resets the connection.
+            socket.setSoLinger(true, 0);
+        } finally {
+            holder.destroyForcibly().waitFor();
+        }
+        awaitGrant(name + "-text");
+        awaitGrant(name);
+    }
+
+    /** Fills the disk, writes until the server refuses, and frees the disk. Returns whether the server refused. */
+    private boolean fillDisk() throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        try (LockClient client = LockClient.connect(server.uri())) {
+            server.fillDisk();
+            Value value = Value.bytes(new byte[FLOOD_BYTES]);
+            for (int i = 0; i < FLOOD_WRITES; i++) {
+                client.keyValues().putAsync("flood", value).get(LIMIT_SECONDS, TimeUnit.SECONDS);
+            }
+            return false;
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof RejectedException) {
+                Thread.sleep(FULL_DISK_MILLIS);
+                return true;
+            }
+            throw failed;
+        } finally {
+            server.freeDisk();
+        }
+    }
+
+    // ------------------------------------------------------------------------------------------ checks
+
+    /** Waits until a new client is granted a lock that no live client holds (L1, L3). */
+    private void awaitGrant(String name) throws IOException, InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+        String last = "it is taken";
+        while (System.nanoTime() - end < 0) {
+            if (!server.isAlive()) {
+                throw new IOException("the server has ended by itself");
+            }
+            try (LockClient client = LockClient.connect(server.uri())) {
+                Optional<Lease> lease = client.lock(name).tryAcquire();
+                if (lease.isPresent()) {
+                    lease.get().release();
+                    return;
+                }
+            } catch (ClavigerException unavailable) {
+                last = unavailable.toString();
+            }
+            Thread.sleep(50);
+        }
+        throw new IOException("L1: the free lock '" + name + "' was not granted for " + LIMIT_SECONDS + " s: " + last);
+    }
+
+    /** Checks that no locks remain after all clients have closed (S9, L3). */
+    private void checkNothingIsLeft(CrashLoad load) throws InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+        List<String> left = new ArrayList<>();
+        try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
+            do {
+                Thread.sleep(100);
+                left.clear();
+                admin.forEachLock("", lock -> left.add(lock.toString()));
+            } while (!left.isEmpty() && System.nanoTime() - end < 0);
+        }
+        if (!left.isEmpty()) {
+            load.violation("L3: locks stay although all clients have closed: " + left);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.claviger.lab.crash;
+
+import io.claviger.ClavigerException;
+import io.claviger.DistributedLock;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.testkit.HistoryChecker.Grant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** A lock that is held, and may have waiters, while the server is disturbed. */
+final class KeptLock {
+    private record Waiter(CompletableFuture<Lease> lease, long askedNanos, long placedNanos) {}
+
+    private final CrashLoad load;
+    private final DistributedLock lock;
+    private final Lease lease;
+    private final long askedNanos = System.nanoTime();
+    private final long grantedNanos;
+    private final List<Waiter> waiters = new ArrayList<>();
+
+    /** Acquires the lock. Blocks until it is granted. */
+    KeptLock(CrashLoad load, LockClient client, String name, LockOptions options) throws InterruptedException {
+        this.load = load;
+        lock = client.lock(name, options);
+        lease = lock.acquire();
+        grantedNanos = System.nanoTime();
+        lease.onLost(reason -> load.lost(name, reason));
+    }
+
+    /** Adds a waiter. Blocks until the waiter is queued. */
+    void addWaiter(RemoteAdmin admin) throws InterruptedException {
+        long asked = System.nanoTime();
+        CompletableFuture<Lease> waiting = lock.acquireAsync();
+        while (admin.lock(lock.name()).orElseThrow().lock().waiting() <= waiters.size()) {
+            Thread.sleep(1);
+        }
+        waiters.add(new Waiter(waiting, asked, System.nanoTime()));
+    }
+
+    /**
+     * Checks that no other client was granted the lock while its holder had a valid lease. Then releases the lock, and checks that the
+     * waiters get it.
+     *
+     * @param contender a client that was opened after the disturbance
+     * @param mustLive whether the disturbance was too short to end a lease
+     */
+    void check(LockClient contender, boolean mustLive) throws InterruptedException {
+        Optional<Lease> taken = contender.lock(lock.name()).tryAcquire();
+        boolean granted = taken.isPresent()
+                || waiters.stream().anyMatch(waiter -> waiter.lease().isDone());
+        long now = System.nanoTime();
+        boolean valid = lease.isValid();
+        if (granted && valid) {
+            load.violation(
+                    "S12: '" + lock.name() + "' was granted to another client while its holder had a valid lease");
+        }
+        taken.ifPresent(Lease::close);
+        load.add(new Grant(
+                lock.name(),
+                1,
+                1,
+                lease.token().value(),
+                askedNanos,
+                grantedNanos,
+                grantedNanos,
+                valid ? now : grantedNanos));
+        lease.close();
+        for (Waiter waiter : waiters) {
+            checkGranted(waiter, mustLive);
+        }
+    }
+
+    private void checkGranted(Waiter waiter, boolean mustLive) throws InterruptedException {
+        try (Lease next = waiter.lease().get(CrashRun.LIMIT_SECONDS, TimeUnit.SECONDS)) {
+            long granted = System.nanoTime();
+            load.add(new Grant(
+                    lock.name(),
+                    1,
+                    1,
+                    next.token().value(),
+                    waiter.askedNanos(),
+                    waiter.placedNanos(),
+                    granted,
+                    next.isValid() ? System.nanoTime() : granted));
+        } catch (ExecutionException failed) {
+            if (mustLive || !(failed.getCause() instanceof ClavigerException)) {
+                load.violation("L1: a waiter for '" + lock.name() + "' failed: " + failed.getCause());
+            }
+        } catch (TimeoutException late) {
+            load.violation("L1: '" + lock.name() + "' is free, but its waiter got nothing for " + CrashRun.LIMIT_SECONDS
+                    + " s");
+        }
+    }
+}

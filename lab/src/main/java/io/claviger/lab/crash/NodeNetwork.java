@@ -1,0 +1,71 @@
+package io.claviger.lab.crash;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/**
+ * Cuts the network between the nodes of a cluster on one machine. All nodes have the address 127.0.0.1, so each runs with
+ * a group id of its own, and the firewall tells them apart by it. {@code lab/crash} starts this program in a network
+ * namespace, so the rules concern nothing else on the machine.
+ */
+final class NodeNetwork {
+    private static final int FIRST_GROUP_ID = 60_001;
+
+    private final List<Integer> ports;
+
+    /** The direction in which packets are lost. */
+    enum Cut {
+        /** Nothing that the node sends arrives. */
+        SENDING,
+        /** The others do not reach the port of the node. */
+        RECEIVING,
+        BOTH
+    }
+
+    /** @param ports the ports on which the nodes listen for other nodes */
+    NodeNetwork(List<Integer> ports) {
+        this.ports = List.copyOf(ports);
+    }
+
+    /** Returns the command that starts a program as this node. */
+    static List<String> startOf(int node) {
+        return List.of("setpriv", "--regid", groupId(node), "--clear-groups");
+    }
+
+    private static String groupId(int node) {
+        return Integer.toString(FIRST_GROUP_ID + node);
+    }
+
+    /** Cuts a node off from the other nodes. Clients still reach it. */
+    void cut(int node, Cut cut) throws IOException, InterruptedException {
+        if (cut != Cut.RECEIVING) {
+            String all = ports.stream().map(String::valueOf).collect(Collectors.joining(","));
+            drop("-m", "owner", "--gid-owner", groupId(node), "-m", "multiport", "--ports", all);
+        }
+        if (cut != Cut.SENDING) {
+            String port = ports.get(node).toString();
+            drop("-m", "owner", "!", "--gid-owner", groupId(node), "--dport", port);
+        }
+    }
+
+    /** Repairs the network. */
+    void repair() throws IOException, InterruptedException {
+        run(List.of("iptables", "-F", "OUTPUT"));
+    }
+
+    private static void drop(String... condition) throws IOException, InterruptedException {
+        List<String> rule = new ArrayList<>(List.of("iptables", "-A", "OUTPUT", "-p", "tcp"));
+        rule.addAll(List.of(condition));
+        rule.addAll(List.of("-j", "DROP"));
+        run(rule);
+    }
+
+    private static void run(List<String> command) throws IOException, InterruptedException {
+        int status = new ProcessBuilder(command).inheritIO().start().waitFor();
+        if (status != 0) {
+            throw new IOException(String.join(" ", command) + " ended with status " + status);
+        }
+    }
+}

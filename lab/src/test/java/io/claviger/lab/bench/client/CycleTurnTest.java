@@ -1,0 +1,36 @@
+package io.claviger.lab.bench.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.lab.bench.client.CycleTurn.Names;
+import org.junit.jupiter.api.Test;
+
+class CycleTurnTest {
+    @Test
+    void aMissingSettingHasItsDefault() {
+        assertThat(CycleTurn.parse("names=own")).isEqualTo(new CycleTurn(Names.OWN, 16, 200, 500));
+    }
+
+    @Test
+    void everySettingIsRead() {
+        assertThat(CycleTurn.parse("names=one threads=8 settle=1 measure=2"))
+                .isEqualTo(new CycleTurn(Names.ONE, 8, 1, 2));
+    }
+
+    @Test
+    void mistakesAreNamed() {
+        assertMistake("missing: names=", "threads=1");
+        assertMistake("names is own or one, not 'two'", "names=two");
+        assertMistake("threads is a number from 1 to 10000, not ''", "names=own threads=");
+        assertMistake("measure is a number from 1 to 600000, not '0'", "names=own measure=0");
+        assertMistake("unknown: [colour]", "names=own colour=red");
+        assertMistake("not name=value: own", "own");
+    }
+
+    private static void assertMistake(String message, String line) {
+        assertThatThrownBy(() -> CycleTurn.parse(line))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage(message);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.lab.bench.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.lab.interop;
+
+import org.jspecify.annotations.NullMarked;
