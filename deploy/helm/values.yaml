@@ -4,7 +4,7 @@ nodes: 3
 # No image is published yet: docs/install.md says how to build it.
 image: registry.example.org/claviger:0.1.0
 
-# The name of the secret with the certificates and the password, which docs/kubernetes.md creates.
+# The name of the secret with the certificates and the password, which docs/install.md creates.
 secret: claviger
 
 # Each server has a disk of its own. An empty class stands for the default one.

@@ -3,6 +3,15 @@
  * in this package reads a clock, starts a thread, does I/O, logs or draws a random number. The same commands therefore
  * cause the same events everywhere. Start with {@link io.claviger.engine.LockMachine}.
  *
+ * <ul>
+ *   <li>Input and output: {@code Command}, {@code Event}, {@code Rejection}, {@code Limits}. {@code Step} applies one
+ *       command.
+ *   <li>The state: {@code MachineState}, {@code LockState}, {@code Claim}, {@code SessionState}, {@code Records}.
+ *       {@code Queries} reads it, and {@code Invariants} checks it.
+ *   <li>Expiry: {@code DeadlineHeap}. Retries: {@code ReplyWindow}. Deadlocks: {@code DeadlockSearch}.
+ *   <li>Bytes: {@code CommandCodec}, {@code EventCodec}, {@code SnapshotWriter}, {@code SnapshotReader}.
+ * </ul>
+ *
  * <p>Internal; may change in any release.
  */
 @NullMarked

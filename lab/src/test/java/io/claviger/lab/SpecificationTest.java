@@ -16,27 +16,24 @@ import org.junit.jupiter.api.Test;
 /** Checks that the rules of the specification and the tests with their numbers match. */
 class SpecificationTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
-    private static final Pattern RULE = Pattern.compile("^\\| \\*\\*([SLK]\\d+)\\*\\* \\| (\\*planned\\*)?");
+    private static final Pattern RULE = Pattern.compile("^\\| \\*\\*([SLK]\\d+)\\*\\* \\|");
     private static final Pattern TEST = Pattern.compile("void ([SLK]\\d+)_\\w+\\(");
 
     @Test
-    void everyRuleThatIsNotPlannedHasATestThatCarriesItsNumber() throws IOException {
-        assertThat(rules(false)).hasSizeGreaterThan(10);
-        assertThat(numbersInTests()).containsAll(rules(false));
+    void everyRuleHasATestThatCarriesItsNumber() throws IOException {
+        assertThat(rules()).hasSizeGreaterThan(10);
+        assertThat(numbersInTests()).containsAll(rules());
     }
 
     @Test
     void noTestCarriesANumberThatTheSpecificationDoesNotHave() throws IOException {
-        Set<String> known = rules(false);
-        known.addAll(rules(true));
-        assertThat(known).containsAll(numbersInTests());
+        assertThat(rules()).containsAll(numbersInTests());
     }
 
-    private static Set<String> rules(boolean planned) throws IOException {
+    private static Set<String> rules() throws IOException {
         return Files.readAllLines(ROOT.resolve("docs/SPEC.md")).stream()
                 .map(RULE::matcher)
                 .filter(Matcher::find)
-                .filter(rule -> (rule.group(2) != null) == planned)
                 .map(rule -> rule.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));
     }

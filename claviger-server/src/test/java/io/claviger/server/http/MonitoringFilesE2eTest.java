@@ -7,21 +7,27 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.security.Security;
+import io.claviger.server.security.TestPki;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the dashboard and the alert rules in {@code deploy/monitoring} name metrics that exist. */
+/** Tests the dashboard and the alert rules in {@code deploy/monitoring}, and the examples of {@code docs/monitoring.md}. */
 class MonitoringFilesE2eTest {
     private static final Path FOLDER = Path.of(System.getProperty("claviger.root", ".."), "deploy", "monitoring");
+    private static final Path MANUAL = FOLDER.resolve("../../docs/monitoring.md");
     private static final Pattern METRIC = Pattern.compile("\\b(claviger|jvm|process)_[a-z_]+");
 
     private static Set<String> metrics(String text) {
@@ -54,17 +60,69 @@ class MonitoringFilesE2eTest {
         }
         String rules = Files.readString(FOLDER.resolve("prometheus-alerts.yaml"));
         assertThat(metrics(rules)).isNotEmpty().isSubsetOf(exported);
-        String document = Files.readString(FOLDER.resolve("../../docs/console.md"));
-        assertThat(metrics(document)).isNotEmpty().allMatch(name -> name.endsWith("_") || exported.contains(name));
+        assertThat(metrics(Files.readString(MANUAL)))
+                .isNotEmpty()
+                .allMatch(name -> name.endsWith("_") || exported.contains(name));
+    }
+
+    @Test
+    void theScrapeConfigurationOfTheManualReachesAServerWithTlsAndAPassword(@TempDir Path files) throws IOException {
+        String scrape = scrapeConfiguration();
+        assertThat(setting(scrape, "ca_file")).isEqualTo("ca.pem");
+        Path password = Files.writeString(files.resolve("password"), "secret");
+        TestPki pki = new TestPki(files);
+        pki.serve(pki.issue("lock1"));
+        Security security = Security.builder()
+                .tls(pki.certificate(), pki.key())
+                .passwordFile(password)
+                .build();
+        String login =
+                setting(scrape, "username") + ":" + Files.readString(files.resolve(setting(scrape, "password_file")));
+        String basic = "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+        try (RestServer server = RestServer.withConsole(ServerConfig.builder().security(security))) {
+            URI target = URI.create(setting(scrape, "scheme") + "://localhost:"
+                    + server.address().getPort());
+            RestClient prometheus = new RestClient(target, pki.client(null));
+            assertThat(prometheus
+                            .send("GET", "/metrics", "", "Authorization", basic)
+                            .body())
+                    .contains("claviger_info{");
+        }
+    }
+
+    @Test
+    void prometheusAcceptsTheScrapeConfigurationOfTheManual(@TempDir Path files) throws Exception {
+        Files.writeString(files.resolve("prometheus.yml"), scrapeConfiguration());
+        Files.writeString(files.resolve("password"), "secret");
+        assertPromtoolSucceeds(files, "check", "config", "prometheus.yml");
+    }
+
+    private static String scrapeConfiguration() throws IOException {
+        return find(Files.readString(MANUAL), "(?s)```yaml\n(scrape_configs:.*?)```");
+    }
+
+    private static String setting(String yaml, String key) {
+        return find(yaml, "\\b" + key + ": ([\\w.]+)");
+    }
+
+    private static String find(String text, String pattern) {
+        Matcher found = Pattern.compile(pattern).matcher(text);
+        assertThat(found.find()).as(pattern).isTrue();
+        return found.group(1);
     }
 
     @Test
     void theAlertRulesPassTheirTests() throws Exception {
+        assertPromtoolSucceeds(FOLDER, "test", "rules", "prometheus-alerts-test.yaml");
+    }
+
+    private static void assertPromtoolSucceeds(Path directory, String command, String kind, String file)
+            throws Exception {
         boolean installed = Stream.of(System.getenv("PATH").split(File.pathSeparator))
                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, "promtool")));
         assumeTrue(installed, "skipped: there is no promtool in PATH");
-        Process promtool = new ProcessBuilder("promtool", "test", "rules", "prometheus-alerts-test.yaml")
-                .directory(FOLDER.toFile())
+        Process promtool = new ProcessBuilder("promtool", command, kind, file)
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
