@@ -27,9 +27,8 @@ final class AdminConnection implements Connector.Listener {
     private static final long FIRST_PAUSE_MILLIS = 10;
 
     private static final long LAST_PAUSE_MILLIS = 1_000;
-    private static final long MIN_ATTEMPT_NANOS = 1_000_000_000L;
 
-    private final SocketConnector connector;
+    private final Connector connector;
     private final ServerAddress server;
     private final CompletableFuture<Response> accepted;
 
@@ -43,7 +42,7 @@ final class AdminConnection implements Connector.Listener {
     /** Whether this client has closed the connection, or is about to. */
     private volatile boolean closed;
 
-    private AdminConnection(SocketConnector connector, ServerAddress server) {
+    private AdminConnection(Connector connector, ServerAddress server) {
         this.connector = connector;
         this.server = server;
         this.accepted = new AnswerFuture<>(connector);
@@ -72,17 +71,16 @@ final class AdminConnection implements Connector.Listener {
      * @throws UnavailableException if no server could be reached
      * @throws RejectedException if a server refuses this client
      */
-    static AdminConnection connect(RemoteConfig config) {
-        SocketConnector connector = new SocketConnector(config);
+    static AdminConnection connect(ClientSettings settings, Connector connector) {
         long begun = System.nanoTime();
-        long timeout = config.connectTimeout().toNanos();
-        long attempt = Math.max(MIN_ATTEMPT_NANOS, timeout / config.servers().size());
+        long timeout = settings.connectTimeout().toNanos();
+        long attempt = settings.attemptNanos();
         long pause = FIRST_PAUSE_MILLIS;
         while (true) {
             EndedException last = new EndedException(new Ending(false, "no server is named"));
-            for (ServerAddress server : config.servers()) {
+            for (ServerAddress server : settings.servers()) {
                 try {
-                    return open(connector, server, config, Math.min(timeout, attempt));
+                    return open(connector, server, settings, Math.min(timeout, attempt));
                 } catch (EndedException failed) {
                     if (failed.ending.refused()) {
                         throw failed.toUser();
@@ -103,12 +101,13 @@ final class AdminConnection implements Connector.Listener {
      *
      * @param limitNanos the timeout until the port accepts the connection; the first answer may take longer
      */
-    static AdminConnection open(SocketConnector connector, ServerAddress server, RemoteConfig config, long limitNanos)
+    static AdminConnection open(Connector connector, ServerAddress server, ClientSettings settings, long limitNanos)
             throws EndedException {
         AdminConnection connection = new AdminConnection(connector, server);
         connector.execute(() -> {
             connection.stream = connector.open(server, connection);
-            connection.send(new Request.Administer(config.password().orElse(""), config.label()));
+            connection.send(
+                    new Request.Administer(settings.password(), settings.label().get()));
         });
         try {
             try {
@@ -118,7 +117,7 @@ final class AdminConnection implements Connector.Listener {
                 if (opened == null || opened.isConnecting()) {
                     throw slow;
                 }
-                await(connection.accepted, limitNanos * (Reconnection.ANSWER_FACTOR - 1));
+                await(connection.accepted, limitNanos * (ClientSettings.FIRST_RESPONSE_FACTOR - 1));
             }
             return connection;
         } catch (EndedException failed) {
@@ -134,7 +133,7 @@ final class AdminConnection implements Connector.Listener {
         return server;
     }
 
-    SocketConnector connector() {
+    Connector connector() {
         return connector;
     }
 

@@ -4,10 +4,8 @@ import io.claviger.LossReason;
 import io.claviger.ServerAddress;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.ByteReader;
-import io.claviger.engine.Command;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
-import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.spi.Refusals;
@@ -38,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The state is guarded by this object's monitor. Connections are used on the loop. Listeners are called there too, outside the monitor.
  */
-final class ClientSession {
-    private final RemoteConfig config;
+final class ClientSession implements Outbox, Reconnection.Target {
+    private final ClientSettings settings;
     private final TimeSource time;
     private final Connector connector;
-    private final RemoteBackend owner;
+    private final SessionListener listener;
     private final Reconnection reconnection;
     private final Heartbeats heartbeats;
     private final Runnable flushTask = this::flush;
@@ -66,42 +64,39 @@ final class ClientSession {
     private @Nullable SendTime afterVerification;
     private PendingRequest.@Nullable Failure ended;
 
-    ClientSession(RemoteConfig config, TimeSource time, Connector connector, RemoteBackend owner) {
-        this.config = config;
+    ClientSession(ClientSettings settings, TimeSource time, Connector connector, SessionListener listener) {
+        this.settings = settings;
         this.time = time;
         this.connector = connector;
-        this.owner = owner;
-        this.ttlNanos = config.sessionTtl().toNanos();
-        this.heartbeats = new Heartbeats(this, time, ttlNanos);
+        this.listener = listener;
+        this.ttlNanos = settings.sessionTtl().toNanos();
+        this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, new Beats());
         this.queue = new SendQueue(heartbeats::sent);
-        this.reconnection = new Reconnection(this, config, time, connector);
+        this.reconnection = new Reconnection(settings, time, connector::execute, this);
     }
 
-    Reconnection reconnection() {
-        return reconnection;
+    /** Opens the first session. If that fails, the future has the exception for the user. */
+    CompletableFuture<Void> open() {
+        return reconnection.open();
     }
 
     Heartbeats heartbeats() {
         return heartbeats;
     }
 
-    SendTime now() {
+    @Override
+    public SendTime now() {
         return SendTime.now(time);
     }
 
-    /** Returns a future for an answer. An operation calls this first, so a stack overflow happens before anything has changed. */
-    <T> CompletableFuture<T> newFuture() {
+    @Override
+    public <T> CompletableFuture<T> newFuture() {
         StackReserve.check();
         return new AnswerFuture<>(connector);
     }
 
-    /** Sends a command that is applied once. The answer may arrive before this method returns. */
-    void submit(Command command, PendingRequest.Answer answer) {
-        submit(new PendingRequest(command, answer, now()));
-    }
-
-    /** Sends a request that is applied once. The answer may arrive before this method returns. */
-    void submit(PendingRequest request) {
+    @Override
+    public void submit(PendingRequest request) {
         // On the loop, so that callers and the loop do not wait for each other's monitor.
         connector.execute(() -> enqueue(request));
     }
@@ -123,18 +118,13 @@ final class ClientSession {
         flushIf(flush);
     }
 
-    /** Releases a grant that the caller never used. */
-    void giveBack(OwnerKey unused) {
-        submit(new Command.Release(Origin.NONE, unused, true), PendingRequest.IGNORED);
-    }
-
-    /** Removes a request from the queue. Returns false if it was already sent, or has not reached the queue yet. */
-    synchronized boolean takeBack(PendingRequest request) {
+    @Override
+    public synchronized boolean takeBack(PendingRequest request) {
         return queue.takeBack(request);
     }
 
-    /** Adds a heartbeat to the next frame. Does nothing without a connection. */
-    void heartbeat() {
+    @Override
+    public void heartbeat() {
         tell(SendQueue.HEARTBEAT);
     }
 
@@ -153,9 +143,9 @@ final class ClientSession {
 
     // ------------------------------------------------------------------------------------------ sending, on the loop
 
-    /** Connects to a server. Continues the current session, or opens a new one if there is none. */
-    void connect(ServerAddress server) {
-        Incoming listener = new Incoming();
+    @Override
+    public void connect(ServerAddress server) {
+        Incoming receiver = new Incoming();
         boolean attaching;
         boolean flush = false;
         synchronized (this) {
@@ -163,14 +153,14 @@ final class ClientSession {
                 return;
             }
             attaching = id != 0;
-            incoming = listener;
+            incoming = receiver;
             attached = false;
-            stream = connector.open(server, listener);
+            stream = connector.open(server, receiver);
             SendTime now = now();
             afterVerification = now;
             stream.send(queue.opening(opening(), now));
             if (attaching) {
-                List<OwnerKey> held = owner.held();
+                List<OwnerKey> held = listener.held();
                 unverified = held.size();
                 queue.startOver(held);
                 ready = true;
@@ -179,14 +169,14 @@ final class ClientSession {
         }
         flushIf(flush);
         if (attaching) {
-            owner.attached();
+            listener.attached();
         }
     }
 
     private Request.Opening opening() {
-        String password = config.password().orElse("");
+        String password = settings.password();
         return id == 0
-                ? new Request.Open(password, ttlNanos, config.label())
+                ? new Request.Open(password, ttlNanos, settings.label().get())
                 : new Request.Attach(password, id, secret, ++attachment);
     }
 
@@ -345,9 +335,11 @@ final class ClientSession {
             synchronized (this) {
                 queue.grantedLate();
             }
-            owner.granted(granted.key(), granted.token(), before);
+            if (!listener.granted(granted.key(), granted.token(), before)) {
+                giveBack(granted.key());
+            }
         } else if (event instanceof Event.Lost lost) {
-            owner.lost(lost.key(), LossReason.valueOf(lost.reason().name()));
+            listener.lost(lost.key(), LossReason.valueOf(lost.reason().name()));
         } else if (event instanceof Event.SessionEnded) {
             over(LossReason.SESSION_LOST);
         } else if (event instanceof Event.Rejected rejected) {
@@ -386,7 +378,7 @@ final class ClientSession {
     }
 
     private void verified(Response.Verified answer) {
-        answer.notHeld().forEach(key -> owner.lost(key, LossReason.REVOKED));
+        answer.notHeld().forEach(key -> listener.lost(key, LossReason.REVOKED));
         synchronized (this) {
             unverified -= answer.asked();
         }
@@ -465,8 +457,8 @@ final class ClientSession {
 
     // ------------------------------------------------------------------------------------------ the end
 
-    /** Closes a connection that does not answer. The session continues. */
-    void dropStream(String why) {
+    @Override
+    public void dropStream(String why) {
         Connector.Stream dropped;
         synchronized (this) {
             dropped = stream;
@@ -488,7 +480,7 @@ final class ClientSession {
     }
 
     /** Ends the session, tells the server if there is a connection, and opens another session. */
-    void over(LossReason reason) {
+    private void over(LossReason reason) {
         Connector.Stream last;
         synchronized (this) {
             if (id == 0) {
@@ -504,7 +496,7 @@ final class ClientSession {
         }
         forgetAndTell(reason);
         if (last == null) {
-            owner.unreachable(new PendingRequest.Failure(
+            listener.unreachable(new PendingRequest.Failure(
                     Cause.UNREACHABLE, true, "no server could be reached: " + reconnection.trouble()));
         }
         reconnection.again();
@@ -517,7 +509,7 @@ final class ClientSession {
         }
         heartbeats.stop();
         fail(dropped, Cause.SESSION_OVER, "the session is over: " + reason);
-        owner.sessionOver(reason);
+        listener.sessionOver(reason);
     }
 
     private List<PendingRequest> forgetSession() {
@@ -531,10 +523,11 @@ final class ClientSession {
     }
 
     /**
-     * Fails the requests that have waited too long to be sent. A request that gives permits back stays queued while the session lasts.
+     * A request that gives permits back stays queued while the session lasts.
      * Otherwise the server would keep those permits for as long as this client lives (L3).
      */
-    void failStale(long limitNanos, String trouble) {
+    @Override
+    public void failStale(long limitNanos, String trouble) {
         List<PendingRequest> stale;
         synchronized (this) {
             stale = queue.takeStale(
@@ -544,8 +537,8 @@ final class ClientSession {
         fail(stale, Cause.UNREACHABLE, "no server could be reached: " + trouble);
     }
 
-    /** Fails all current and all later requests. */
-    void end(Cause cause, String message) {
+    @Override
+    public void end(Cause cause, String message) {
         List<PendingRequest> dropped;
         Connector.Stream last;
         synchronized (this) {
@@ -563,20 +556,22 @@ final class ClientSession {
         }
         fail(dropped, cause, message);
         if (cause == Cause.REFUSED) {
-            owner.sessionOver(LossReason.SESSION_LOST);
+            listener.sessionOver(LossReason.SESSION_LOST);
         }
     }
 
-    synchronized boolean hasStream() {
+    @Override
+    public synchronized boolean hasStream() {
         return stream != null;
     }
 
-    /** Returns whether the connection still waits for the server to accept it. */
-    synchronized boolean isConnecting() {
+    @Override
+    public synchronized boolean isConnecting() {
         return stream != null && stream.isConnecting();
     }
 
-    synchronized boolean isReady() {
+    @Override
+    public synchronized boolean isReady() {
         return ready;
     }
 
@@ -589,8 +584,31 @@ final class ClientSession {
         }
     }
 
-    /** Returns how long the session is certainly still alive. {@link Long#MAX_VALUE} means: until its connection ends. */
-    long leftNanos() {
-        return heartbeats.leftNanos();
+    @Override
+    public boolean isAlive() {
+        return heartbeats.leftNanos() > 0;
+    }
+
+    @Override
+    public String trouble() {
+        return reconnection.trouble();
+    }
+
+    /** Acts on the timers of the heartbeats. */
+    private final class Beats implements Heartbeats.Listener {
+        @Override
+        public void due() {
+            heartbeat();
+        }
+
+        @Override
+        public void stalled() {
+            dropStream("the server does not answer");
+        }
+
+        @Override
+        public void expired(LossReason reason) {
+            over(reason);
+        }
     }
 }

@@ -1,13 +1,14 @@
 package io.claviger.client;
 
 import io.claviger.ServerAddress;
-import io.claviger.client.RemoteConfig.TlsFiles;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.util.Optional;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -31,10 +32,10 @@ final class ClientTls {
      *
      * @throws IllegalArgumentException if a file cannot be used; the message is one line that names the file
      */
-    static SSLContext context(TlsFiles files) {
+    static SSLContext context(Optional<Path> ca, Optional<Path> certificate, Optional<Path> key) {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(identity(files), trusted(files), null);
+            context.init(identity(certificate, key), trusted(ca), null);
             return context;
         } catch (BadSecurityFileException bad) {
             throw new IllegalArgumentException(bad.getMessage(), bad);
@@ -54,28 +55,28 @@ final class ClientTls {
         return engine;
     }
 
-    private static KeyManager @Nullable [] identity(TlsFiles files)
+    private static KeyManager @Nullable [] identity(Optional<Path> certificate, Optional<Path> key)
             throws BadSecurityFileException, GeneralSecurityException, IOException {
-        if (files.certificate().isEmpty() || files.key().isEmpty()) {
+        if (certificate.isEmpty() || key.isEmpty()) {
             return null;
         }
         X509Certificate[] chain =
-                Pem.read("client certificate", files.certificate().get()).certificates();
+                Pem.read("client certificate", certificate.get()).certificates();
         KeyStore store = emptyStore();
-        store.setKeyEntry("client", Pem.read("client key", files.key().get()).privateKey(chain[0]), NO_PASSWORD, chain);
+        store.setKeyEntry("client", Pem.read("client key", key.get()).privateKey(chain[0]), NO_PASSWORD, chain);
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(store, NO_PASSWORD);
         return keys.getKeyManagers();
     }
 
     /** Returns null if no CA is set. Then the client trusts the authorities that this Java installation trusts. */
-    private static TrustManager @Nullable [] trusted(TlsFiles files)
+    private static TrustManager @Nullable [] trusted(Optional<Path> ca)
             throws BadSecurityFileException, GeneralSecurityException, IOException {
-        if (files.ca().isEmpty()) {
+        if (ca.isEmpty()) {
             return null;
         }
         KeyStore store = emptyStore();
-        for (X509Certificate authority : Pem.read("CA", files.ca().get()).certificates()) {
+        for (X509Certificate authority : Pem.read("CA", ca.get()).certificates()) {
             store.setCertificateEntry("ca" + store.size(), authority);
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

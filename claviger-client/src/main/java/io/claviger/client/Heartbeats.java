@@ -5,6 +5,7 @@ import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,9 +29,22 @@ final class Heartbeats {
     /** A longer gap means that the machine or the process was suspended. A shorter gap may be a busy machine. */
     private static final long SLEPT_NANOS = 1_000_000_000L;
 
-    private final ClientSession session;
-    private final TimeSource time;
+    /** Acts on the timers. Called outside the monitor of the heartbeats. */
+    interface Listener {
+        /** Called in the timer's thread when a heartbeat must be sent. */
+        void due();
+
+        /** Called on the loop when a heartbeat has stayed unanswered for too long. */
+        void stalled();
+
+        /** Called on the loop when the session's validity has ended. */
+        void expired(LossReason reason);
+    }
+
     private final long ttlNanos;
+    private final TimeSource time;
+    private final Executor loop;
+    private final Listener listener;
 
     /** All fields below are guarded by this. */
     private final TreeMap<Long, Integer> leases = new TreeMap<>();
@@ -42,10 +56,11 @@ final class Heartbeats {
     private TimeSource.@Nullable Timer end;
     private long beatNanos;
 
-    Heartbeats(ClientSession session, TimeSource time, long ttlNanos) {
-        this.session = session;
-        this.time = time;
+    Heartbeats(long ttlNanos, TimeSource time, Executor loop, Listener listener) {
         this.ttlNanos = ttlNanos;
+        this.time = time;
+        this.loop = loop;
+        this.listener = listener;
     }
 
     /** Starts to renew leases of this length. */
@@ -119,6 +134,7 @@ final class Heartbeats {
         return base;
     }
 
+    /** Returns how long the session is certainly still alive. {@link Long#MAX_VALUE} means: until its connection ends. */
     synchronized long leftNanos() {
         if (ttlNanos == 0) {
             return base == null ? 0 : Long.MAX_VALUE;
@@ -170,9 +186,9 @@ final class Heartbeats {
             // another heartbeat.
             endIfOver();
         } else if (stalled) {
-            session.reconnection().onLoop(() -> session.dropStream("the server does not answer"));
+            loop.execute(listener::stalled);
         } else {
-            session.heartbeat();
+            listener.due();
         }
     }
 
@@ -196,9 +212,9 @@ final class Heartbeats {
             }
             reason = overdue(base, -left);
         }
-        session.reconnection().onLoop(() -> {
+        loop.execute(() -> {
             if (leftNanos() <= 0) {
-                session.over(reason);
+                listener.expired(reason);
             }
         });
     }

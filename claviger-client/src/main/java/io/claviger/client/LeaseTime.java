@@ -22,7 +22,7 @@ final class LeaseTime {
      */
     private record Length(@Nullable SendTime since, long nanos) {}
 
-    private final ClientSession session;
+    private final Heartbeats heartbeats;
     private final TimeSource time;
     private final boolean manual;
     private final boolean leased;
@@ -33,9 +33,9 @@ final class LeaseTime {
     private List<Length> unconfirmed = List.of();
     private boolean ended;
 
-    LeaseTime(RemoteBackend backend, AcquireRequest request) {
-        this.session = backend.session();
-        this.time = backend.time();
+    LeaseTime(AcquireRequest request, TimeSource time, Heartbeats heartbeats) {
+        this.heartbeats = heartbeats;
+        this.time = time;
         this.manual = request.isManual();
         this.leased = request.leaseNanos() != 0;
         this.confirmed = new Length(null, request.leaseNanos());
@@ -68,7 +68,7 @@ final class LeaseTime {
 
     /** Notes that a renewal with another length is being sent. It may take effect even if its answer is lost. */
     synchronized void renewing(long nanos) {
-        Length next = new Length(session.now(), nanos);
+        Length next = new Length(SendTime.now(time), nanos);
         if (!ended) {
             track(next);
             unconfirmed = new ArrayList<>(unconfirmed);
@@ -89,20 +89,20 @@ final class LeaseTime {
 
     private void track(Length length) {
         if (leased && !manual) {
-            session.heartbeats().track(length.nanos());
+            heartbeats.track(length.nanos());
         }
     }
 
     private void untrackAll() {
         if (leased && !manual) {
-            session.heartbeats().untrack(confirmed.nanos());
-            unconfirmed.forEach(length -> session.heartbeats().untrack(length.nanos()));
+            heartbeats.untrack(confirmed.nanos());
+            unconfirmed.forEach(length -> heartbeats.untrack(length.nanos()));
         }
     }
 
     /** Returns how long the holder may still act. */
     synchronized long leftNanos() {
-        long left = session.leftNanos();
+        long left = heartbeats.leftNanos();
         if (leased) {
             left = Math.min(left, leftNanos(confirmed));
             for (Length length : unconfirmed) {
@@ -128,15 +128,13 @@ final class LeaseTime {
             return LossReason.EXPIRED;
         }
         SendTime since = renewedAt(confirmed);
-        return since == null
-                ? LossReason.SERVER_UNREACHABLE
-                : session.heartbeats().overdue(since, -leftNanos());
+        return since == null ? LossReason.SERVER_UNREACHABLE : heartbeats.overdue(since, -leftNanos());
     }
 
     /** Returns the time from which a lease counts: the later one of its own renewal and the session's renewal. */
     private @Nullable SendTime renewedAt(Length length) {
         SendTime own = length.since();
-        SendTime shared = manual ? null : session.heartbeats().base();
+        SendTime shared = manual ? null : heartbeats.base();
         if (own == null || shared == null) {
             return own == null ? shared : own;
         }

@@ -12,7 +12,7 @@ import java.util.function.LongFunction;
 
 /** A query to the server that is not answered yet. It changes nothing, so the client may repeat it in a new session. */
 final class PendingQuery<T> implements PendingRequest.Answer {
-    private final ClientSession session;
+    private final Outbox outbox;
     private final String about;
     private final LongFunction<Request> form;
     private final Function<Response, T> reader;
@@ -24,16 +24,16 @@ final class PendingQuery<T> implements PendingRequest.Answer {
      * @param about the subject, for messages
      * @param form makes the query for a sequence number
      */
-    PendingQuery(ClientSession session, String about, LongFunction<Request> form, Function<Response, T> reader) {
-        this.session = session;
+    PendingQuery(Outbox outbox, String about, LongFunction<Request> form, Function<Response, T> reader) {
+        this.outbox = outbox;
         this.about = about;
         this.form = form;
         this.reader = reader;
-        this.outcome = session.newFuture();
+        this.outcome = outbox.newFuture();
     }
 
     CompletableFuture<T> ask() {
-        session.submit(new PendingRequest(null, form, this, session.now()));
+        outbox.submit(new PendingRequest(null, form, this, outbox.now()));
         return outcome;
     }
 

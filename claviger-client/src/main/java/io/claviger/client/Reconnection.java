@@ -10,6 +10,7 @@ import io.claviger.spi.TimeSource;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,15 +24,34 @@ import org.jspecify.annotations.Nullable;
 final class Reconnection {
     private static final long FIRST_DELAY_NANOS = 10_000_000L;
     private static final long MAX_DELAY_NANOS = 1_000_000_000L;
-    private static final long MIN_ATTEMPT_NANOS = 1_000_000_000L;
 
-    /** A server that accepted the connection may take this many connect timeouts for its first answer. */
-    static final int ANSWER_FACTOR = 3;
+    /** The session that needs a connection. Only {@link #hasStream} is called under the monitor of the reconnection. */
+    interface Target {
+        /** Connects to a server. Continues the current session, or opens a new one if there is none. */
+        void connect(ServerAddress server);
 
-    private final ClientSession session;
+        boolean hasStream();
+
+        /** Returns whether the connection still waits for the server to accept it. */
+        boolean isConnecting();
+
+        /** Returns whether a session is open, and its validity has not ended. */
+        boolean isAlive();
+
+        /** Closes a connection that does not answer. The session continues. */
+        void dropStream(String why);
+
+        /** Fails the requests that have waited too long to be sent. */
+        void failStale(long limitNanos, String trouble);
+
+        /** Fails all current and all later requests. */
+        void end(Cause cause, String message);
+    }
+
+    private final Target target;
     private final List<ServerAddress> servers;
     private final TimeSource time;
-    private final Connector connector;
+    private final Executor loop;
     private final long timeoutNanos;
     private final long attemptNanos;
     private final boolean lazy;
@@ -47,14 +67,14 @@ final class Reconnection {
     private boolean stopped;
     private String trouble = "no answer yet";
 
-    Reconnection(ClientSession session, RemoteConfig config, TimeSource time, Connector connector) {
-        this.session = session;
-        this.servers = config.servers();
+    Reconnection(ClientSettings settings, TimeSource time, Executor loop, Target target) {
+        this.target = target;
+        this.servers = settings.servers();
         this.time = time;
-        this.connector = connector;
-        this.timeoutNanos = config.connectTimeout().toNanos();
-        this.attemptNanos = Math.max(MIN_ATTEMPT_NANOS, timeoutNanos / servers.size());
-        this.lazy = config.lazy();
+        this.loop = loop;
+        this.timeoutNanos = settings.connectTimeout().toNanos();
+        this.attemptNanos = settings.attemptNanos();
+        this.lazy = settings.lazy();
         this.begun = SendTime.now(time);
     }
 
@@ -63,12 +83,8 @@ final class Reconnection {
         if (lazy) {
             opened.complete(null);
         }
-        connector.execute(this::attempt);
+        loop.execute(this::attempt);
         return opened;
-    }
-
-    void onLoop(Runnable task) {
-        connector.execute(task);
     }
 
     /** Returns the latest reason why no connection was possible, in one line. */
@@ -95,12 +111,12 @@ final class Reconnection {
             failures++;
             delay = failures % servers.size() != 0 ? 0 : delayNanos(failures / servers.size() - 1);
         }
-        if (ending.refused() && (first || session.leftNanos() <= 0)) {
+        if (ending.refused() && (first || !target.isAlive())) {
             refusedForGood(ending.message());
         } else if (first && leftNanos() <= delay) {
             giveUp(new UnavailableException("no server could be reached: " + ending.message()));
         } else {
-            session.failStale(timeoutNanos, ending.message());
+            target.failStale(timeoutNanos, ending.message());
             setTimer(this::attempt, delay);
         }
     }
@@ -120,7 +136,7 @@ final class Reconnection {
     }
 
     private void giveUp(ClavigerException failure) {
-        session.end(Cause.REFUSED, String.valueOf(failure.getMessage()));
+        target.end(Cause.REFUSED, String.valueOf(failure.getMessage()));
         opened.completeExceptionally(failure);
     }
 
@@ -130,7 +146,7 @@ final class Reconnection {
         int number;
         String message;
         synchronized (this) {
-            if (stopped || session.hasStream()) {
+            if (stopped || target.hasStream()) {
                 return;
             }
             limit = opened.isDone() ? attemptNanos : Math.min(attemptNanos, Math.max(1, leftNanos()));
@@ -141,7 +157,7 @@ final class Reconnection {
             trouble = opened.isDone() ? trouble : message;
             number = ++attempts;
         }
-        session.connect(server);
+        target.connect(server);
         synchronized (this) {
             // The first call also loads classes, which takes a while on a busy machine.
             begun = attempts == 1 ? SendTime.now(time) : begun;
@@ -155,15 +171,15 @@ final class Reconnection {
      */
     private void overdue(int number, String message, long waitedNanos) {
         synchronized (this) {
-            if (number != attempts || !session.hasStream()) {
+            if (number != attempts || !target.hasStream()) {
                 // The connection ended just before this, and the timer for the next attempt must stay.
                 return;
             }
         }
-        if (session.isConnecting() || session.leftNanos() > 0) {
-            session.dropStream(message);
+        if (target.isConnecting() || target.isAlive()) {
+            target.dropStream(message);
         } else {
-            setTimer(() -> session.dropStream(message), waitedNanos * (ANSWER_FACTOR - 1));
+            setTimer(() -> target.dropStream(message), waitedNanos * (ClientSettings.FIRST_RESPONSE_FACTOR - 1));
         }
     }
 
@@ -179,11 +195,11 @@ final class Reconnection {
                 return;
             }
             if (delayNanos != 0) {
-                timer = time.schedule(() -> connector.execute(task), delayNanos);
+                timer = time.schedule(() -> loop.execute(task), delayNanos);
                 return;
             }
         }
-        connector.execute(task);
+        loop.execute(task);
     }
 
     private void cancelTimer() {

@@ -20,7 +20,7 @@ import java.util.function.Function;
  * without an answer, the server may have applied it. Another session cannot find out, so the write is not repeated (K4).
  */
 final class RecordWrite<T> implements PendingRequest.CommandAnswer {
-    private final ClientSession session;
+    private final Outbox outbox;
     private final Command command;
     private final String key;
     private final Optional<WriteGuard> guard;
@@ -32,18 +32,17 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
      *
      * @param reader reads an answer that is not a refusal
      */
-    RecordWrite(
-            ClientSession session, Command command, String key, Optional<WriteGuard> guard, Function<Event, T> reader) {
-        this.session = session;
+    RecordWrite(Outbox outbox, Command command, String key, Optional<WriteGuard> guard, Function<Event, T> reader) {
+        this.outbox = outbox;
         this.command = command;
         this.key = key;
         this.guard = guard;
         this.reader = reader;
-        this.outcome = session.newFuture();
+        this.outcome = outbox.newFuture();
     }
 
     CompletableFuture<T> ask() {
-        session.submit(command, this);
+        outbox.submit(command, this);
         return outcome;
     }
 

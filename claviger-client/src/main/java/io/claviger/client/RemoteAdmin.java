@@ -209,16 +209,16 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
-    private final RemoteConfig config;
+    private final ClientSettings settings;
     private AdminConnection connection;
 
-    private RemoteAdmin(RemoteConfig config, AdminConnection connection) {
-        this.config = config;
+    private RemoteAdmin(ClientSettings settings, AdminConnection connection) {
+        this.settings = settings;
         this.connection = connection;
     }
 
-    static RemoteAdmin connect(RemoteConfig config) {
-        return new RemoteAdmin(config, AdminConnection.connect(config));
+    static RemoteAdmin connect(ClientSettings settings, Connector connector) {
+        return new RemoteAdmin(settings, AdminConnection.connect(settings, connector));
     }
 
     /** Returns the server that this object is connected to. */
@@ -422,8 +422,8 @@ public final class RemoteAdmin implements AutoCloseable {
                 connection = AdminConnection.open(
                         connection.connector(),
                         connection.server(),
-                        config,
-                        config.connectTimeout().toNanos());
+                        settings,
+                        settings.connectTimeout().toNanos());
             } catch (EndedException failed) {
                 throw failed.toUser();
             }

@@ -4,13 +4,11 @@ import io.claviger.Capability;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.Lease;
-import io.claviger.LossReason;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
-import io.claviger.engine.OwnerKey;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
@@ -21,47 +19,42 @@ import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 
 /** A client of a server, with one session, its waiting requests and its leases. */
 final class RemoteBackend implements LockBackend {
     /** How long {@link #close()} waits for the server's confirmation. Without it, the grants end when the session expires. */
     private static final long CLOSE_NANOS = 2_000_000_000L;
 
-    private final RemoteConfig config;
+    private final ClientSettings settings;
     private final TimeSource time;
     private final Connector connector;
+    private final Claims claims = new Claims();
     private final ClientSession session;
+    private final ClaimContext context;
     private final RemoteKeyValues keyValues;
-    private final Map<OwnerKey, ClaimHandle> leases = new ConcurrentHashMap<>();
     private final AtomicLong requests = new AtomicLong();
-    private final AtomicBoolean closed = new AtomicBoolean();
 
-    RemoteBackend(RemoteConfig config, TimeSource time, Connector connector) {
-        this.config = config;
+    RemoteBackend(ClientSettings settings, TimeSource time, Connector connector) {
+        this.settings = settings;
         this.time = time;
         this.connector = connector;
-        this.session = new ClientSession(config, time, connector, this);
+        this.session = new ClientSession(settings, time, connector, claims);
+        this.context = new ClaimContext(settings, this, connector, session, session.heartbeats(), claims);
         this.keyValues = new RemoteKeyValues(session);
     }
 
-    /** Opens a client, as described at {@link RemoteConfig#connect}. */
-    static RemoteBackend connect(RemoteConfig config) {
-        RemoteBackend backend = new RemoteBackend(config, SystemTime.INSTANCE, new SocketConnector(config));
+    /** Opens a client. <b>Blocks</b> until its session is open, unless the client connects on first use. */
+    static RemoteBackend connect(ClientSettings settings, Connector connector) {
+        RemoteBackend backend = new RemoteBackend(settings, SystemTime.INSTANCE, connector);
         try {
             Callbacks.join(backend.open());
             return backend;
@@ -73,7 +66,7 @@ final class RemoteBackend implements LockBackend {
 
     /** Opens the session. */
     CompletableFuture<Void> open() {
-        return session.reconnection().open();
+        return session.open();
     }
 
     @Override
@@ -83,12 +76,12 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public Executor executor() {
-        return config.executor();
+        return settings.executor();
     }
 
     @Override
     public CompletableFuture<Optional<Lease>> acquire(AcquireRequest request) {
-        RemoteRequest asked = new RemoteRequest(this, requests.incrementAndGet(), request);
+        RemoteRequest asked = new RemoteRequest(context, requests.incrementAndGet(), request);
         asked.ask();
         return asked.outcome();
     }
@@ -98,7 +91,7 @@ final class RemoteBackend implements LockBackend {
         HandOffText handOff = HandOffText.decode(text);
         // Placeholders: only the server knows the grant's permits and capacity.
         RemoteRequest asked = new RemoteRequest(
-                this,
+                context,
                 requests.incrementAndGet(),
                 new AcquireRequest(handOff.name(), 1, 1, handOff.options(), Optional.empty()));
         asked.adopt(handOff.ticket());
@@ -129,12 +122,11 @@ final class RemoteBackend implements LockBackend {
     @Override
     public void close() {
         StackReserve.check();
-        if (!closed.compareAndSet(false, true)) {
-            return;
-        }
         // Ends the leases first. The end of the session frees their locks for other clients, and no lease may be valid
         // then (S7).
-        byAge().forEach(ClaimHandle::clientClosed);
+        if (!claims.close()) {
+            return;
+        }
         CompletableFuture<Void> ended = session.newFuture();
         if (session.isReady()) {
             session.submit(new Command.EndSession(Origin.NONE), new Farewell(ended));
@@ -169,109 +161,21 @@ final class RemoteBackend implements LockBackend {
         }
     }
 
-    // ------------------------------------------------------------------------------------------ for leases
+    @Override
+    public TimeSource time() {
+        return time;
+    }
 
     @Override
     public String toString() {
-        return "servers " + config.servers() + (isClosed() ? ", closed" : "");
+        return "servers " + settings.servers() + (claims.isClosed() ? ", closed" : "");
     }
 
     ClientSession session() {
         return session;
     }
 
-    @Override
-    public TimeSource time() {
-        return time;
-    }
-
-    RemoteConfig config() {
-        return config;
-    }
-
-    boolean isOnLoop() {
-        return connector.isOnLoop();
-    }
-
-    boolean isClosed() {
-        return closed.get();
-    }
-
-    void onLoop(Runnable task) {
-        connector.execute(task);
-    }
-
-    void remember(OwnerKey key, ClaimHandle lease) {
-        leases.put(key, lease);
-    }
-
-    void forget(OwnerKey key) {
-        leases.remove(key);
-    }
-
-    /** Returns the owner keys of all requests and leases that have not ended. */
-    Set<OwnerKey> known() {
-        return Set.copyOf(leases.keySet());
-    }
-
-    // ------------------------------------------------------------------------------------------ events of the session
-    // The session calls these methods on its loop and outside its lock.
-
-    /** Returns the owner keys of all held grants. */
-    List<OwnerKey> held() {
-        List<OwnerKey> held = new ArrayList<>();
-        leases.forEach((key, lease) -> {
-            if (lease.isHeld()) {
-                held.add(key);
-            }
-        });
-        return held;
-    }
-
-    /**
-     * Called when a new connection continues the session. Waiting requests must be sent again, because notices sent without a connection
-     * are lost.
-     */
-    void attached() {
-        byAge().forEach(ClaimHandle::askIfQueued);
-    }
-
-    /**
-     * Called when a waiting request was granted.
-     *
-     * @param sent when the newest frame that the server applied before the grant was sent; null = unknown
-     */
-    void granted(OwnerKey key, long token, @Nullable SendTime sent) {
-        ClaimHandle lease = leases.get(key);
-        if (lease != null) {
-            lease.granted(token, sent);
-        } else {
-            // The grant arrived after its request had ended, so it must be given back here.
-            session.giveBack(key);
-        }
-    }
-
-    /** Called when a grant is lost. */
-    void lost(OwnerKey key, LossReason reason) {
-        ClaimHandle lease = leases.get(key);
-        if (lease != null) {
-            lease.lose(reason);
-        }
-    }
-
-    /** Called when the session and all its grants have ended. Waiting requests must be sent again, in the next session. */
-    void sessionOver(LossReason reason) {
-        byAge().forEach(lease -> lease.sessionOver(reason));
-    }
-
-    /** Called when no session could be opened for too long. All waiting requests fail. */
-    void unreachable(PendingRequest.Failure failure) {
-        byAge().forEach(lease -> lease.unreachable(failure));
-    }
-
-    private List<ClaimHandle> byAge() {
-        List<ClaimHandle> all = new ArrayList<>(leases.values());
-        all.sort(Comparator.comparingLong(ClaimHandle::number));
-        return all;
+    Claims claims() {
+        return claims;
     }
 }

@@ -16,7 +16,7 @@ public final class RemoteBackendProvider implements LockBackendProvider {
 
     @Override
     public LockBackend open(String rest) {
-        return RemoteBackend.connect(RemoteConfig.parse(RemoteUri.SCHEME + ":" + rest));
+        return RemoteConfig.parse(RemoteUri.SCHEME + ":" + rest).connectBackend();
     }
 
     /** Connects to the Unix domain socket of a server on this machine, such as {@code claviger+unix:/PATH}. */
@@ -32,7 +32,7 @@ public final class RemoteBackendProvider implements LockBackendProvider {
 
         @Override
         public LockBackend open(String rest) {
-            return RemoteBackend.connect(RemoteConfig.parse(RemoteUri.SOCKET_SCHEME + ":" + rest));
+            return RemoteConfig.parse(RemoteUri.SOCKET_SCHEME + ":" + rest).connectBackend();
         }
     }
 }

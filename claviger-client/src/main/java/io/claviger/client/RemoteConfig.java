@@ -100,7 +100,7 @@ public final class RemoteConfig {
      * @throws IllegalArgumentException if a TLS file cannot be used
      */
     public LockClient connect() {
-        return LockClient.over(RemoteBackend.connect(this));
+        return LockClient.over(connectBackend());
     }
 
     /**
@@ -114,7 +114,26 @@ public final class RemoteConfig {
      * @throws IllegalArgumentException if a TLS file cannot be used
      */
     public RemoteAdmin connectAdmin() {
-        return RemoteAdmin.connect(this);
+        return RemoteAdmin.connect(settings(), newConnector());
+    }
+
+    RemoteBackend connectBackend() {
+        return RemoteBackend.connect(settings(), newConnector());
+    }
+
+    ClientSettings settings() {
+        return new ClientSettings(
+                servers, password.orElse(""), sessionTtl, connectTimeout, this::label, executor, lazy);
+    }
+
+    /**
+     * Creates a connector that is not connected yet.
+     *
+     * @throws IllegalArgumentException if a TLS file cannot be used
+     */
+    SocketConnector newConnector() {
+        return new SocketConnector(tls.map(files -> ClientTls.context(files.ca(), files.certificate(), files.key()))
+                .orElse(null));
     }
 
     /** Returns the servers, in the order in which the client tries them. */

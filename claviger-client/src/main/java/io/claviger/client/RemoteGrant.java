@@ -21,8 +21,8 @@ import java.util.function.BiFunction;
 
 /** A grant of the server. */
 final class RemoteGrant implements Grant, ClaimHandle {
-    private final RemoteBackend backend;
-    private final ClientSession session;
+    private final ClaimContext context;
+    private final Outbox outbox;
     private final long number;
     private final AcquireRequest request;
     private final LeaseTime leaseTime;
@@ -30,20 +30,20 @@ final class RemoteGrant implements Grant, ClaimHandle {
     private final BackendLease lease;
 
     RemoteGrant(
-            RemoteBackend backend, long number, AcquireRequest request, LeaseTime leaseTime, OwnerKey key, long token) {
-        this.backend = backend;
-        this.session = backend.session();
+            ClaimContext context, long number, AcquireRequest request, LeaseTime leaseTime, OwnerKey key, long token) {
+        this.context = context;
+        this.outbox = context.outbox();
         this.number = number;
         this.request = request;
         this.leaseTime = leaseTime;
         this.key = key;
-        this.lease = new BackendLease(backend, this, request.name(), token, request.isExclusive());
+        this.lease = new BackendLease(context.backend(), this, request.name(), token, request.isExclusive());
     }
 
     /** Returns the caller's lease, and starts to watch its validity. Called after this grant was registered under its key. */
     BackendLease begin() {
         lease.watch();
-        if (backend.isClosed()) {
+        if (context.claims().isClosed()) {
             // The thread that closed the client may have missed this grant, if it was not registered yet.
             clientClosed();
         }
@@ -102,7 +102,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
     @Override
     public CompletableFuture<Boolean> renew(long leaseNanos) {
         // The validity ends with the lease or the session, whichever ends first. So both are renewed.
-        session.heartbeat();
+        outbox.heartbeat();
         if (leaseNanos != 0) {
             leaseTime.renewing(leaseNanos);
             lease.watch();
@@ -120,7 +120,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
     public CompletableFuture<Boolean> release(boolean unused, Optional<LossReason> lost) {
         if (lost.isPresent() && unused) {
             // The minimum time may still be running at the server.
-            session.giveBack(key);
+            outbox.giveBack(key);
         } else if (lost.isEmpty() || lost.get() == LossReason.REVOKED) {
             // The server waits for the release of a revoked grant.
             return submit(
@@ -149,13 +149,13 @@ final class RemoteGrant implements Grant, ClaimHandle {
     /** If only the validity has ended, the server gets a release after the grant could have expired there. */
     @Override
     public void ended(boolean overdue) {
-        backend.forget(key);
+        context.claims().forget(key);
         leaseTime.end();
         // Without heartbeats, a manual lease ends at the server by itself.
         if (overdue && !request.isManual()) {
             long length = leaseTime.leaseNanos();
-            long longest = length == 0 ? backend.config().sessionTtl().toNanos() : length;
-            backend.time().schedule(this::releaseUnasked, Validity.marginNanos(longest));
+            long longest = length == 0 ? context.settings().sessionTtl().toNanos() : length;
+            context.time().schedule(this::releaseUnasked, Validity.marginNanos(longest));
         }
     }
 
@@ -164,17 +164,17 @@ final class RemoteGrant implements Grant, ClaimHandle {
      * whose answer was lost.
      */
     private void releaseUnasked() {
-        session.submit(new Command.Release(Origin.NONE, key), PendingRequest.IGNORED);
+        outbox.submit(new Command.Release(Origin.NONE, key), PendingRequest.IGNORED);
     }
 
     @Override
     public <T> CompletableFuture<T> newFuture() {
-        return session.newFuture();
+        return outbox.newFuture();
     }
 
     @Override
     public boolean isOnLoop() {
-        return backend.isOnLoop();
+        return context.connector().isOnLoop();
     }
 
     /**
@@ -185,7 +185,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
      */
     private <T> CompletableFuture<T> submit(String what, Command command, BiFunction<Event, SendTime, T> result) {
         CompletableFuture<T> done = new CompletableFuture<>();
-        session.submit(command, new PendingRequest.CommandAnswer() {
+        outbox.submit(command, new PendingRequest.CommandAnswer() {
             @Override
             public void answered(Event event, SendTime sent) {
                 done.complete(result.apply(event, sent));

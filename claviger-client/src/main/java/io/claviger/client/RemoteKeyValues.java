@@ -32,11 +32,11 @@ final class RemoteKeyValues implements KeyValueBackend {
      */
     static final long MAX_BYTES_UNDER_WAY = 64L * 1024 * 1024;
 
-    private final ClientSession session;
+    private final Outbox outbox;
     private final AtomicLong bytesUnderWay = new AtomicLong();
 
-    RemoteKeyValues(ClientSession session) {
-        this.session = session;
+    RemoteKeyValues(Outbox outbox) {
+        this.outbox = outbox;
     }
 
     @Override
@@ -58,7 +58,7 @@ final class RemoteKeyValues implements KeyValueBackend {
                 request.expectedVersion().orElse(Command.ANY_VERSION),
                 guard(request.guard()));
         RecordWrite<Optional<Entry>> write = new RecordWrite<>(
-                session,
+                outbox,
                 command,
                 request.key(),
                 request.guard(),
@@ -78,7 +78,7 @@ final class RemoteKeyValues implements KeyValueBackend {
                 request.expectedVersion().orElse(Command.ANY_VERSION),
                 guard(request.guard()));
         return new RecordWrite<>(
-                        session,
+                        outbox,
                         command,
                         request.key(),
                         request.guard(),
@@ -103,7 +103,7 @@ final class RemoteKeyValues implements KeyValueBackend {
 
     private CompletableFuture<List<RecordView>> read(String key, boolean withValue) {
         return new PendingQuery<>(
-                        session,
+                        outbox,
                         "the record '" + key + "'",
                         number -> new Request.ReadRecord(number, key, withValue),
                         response -> ((Response.Records) response).records())
@@ -113,7 +113,7 @@ final class RemoteKeyValues implements KeyValueBackend {
     @Override
     public CompletableFuture<Page> list(String prefix, ListOptions options) {
         return new PendingQuery<>(
-                        session,
+                        outbox,
                         "the records of '" + prefix + "'",
                         number -> new Request.ListRecords(number, prefix, options.after(), options.limit()),
                         response -> page((Response.Records) response))

@@ -39,8 +39,8 @@ final class RemoteRequest implements ClaimHandle {
         ENDED
     }
 
-    private final RemoteBackend backend;
-    private final ClientSession session;
+    private final ClaimContext context;
+    private final Outbox outbox;
     private final long number;
     private final AcquireRequest request;
     private final LeaseTime leaseTime;
@@ -64,13 +64,13 @@ final class RemoteRequest implements ClaimHandle {
 
     private TimeSource.@Nullable Timer timer;
 
-    RemoteRequest(RemoteBackend backend, long number, AcquireRequest request) {
-        this.backend = backend;
-        this.session = backend.session();
+    RemoteRequest(ClaimContext context, long number, AcquireRequest request) {
+        this.context = context;
+        this.outbox = context.outbox();
         this.number = number;
         this.request = request;
-        this.leaseTime = new LeaseTime(backend, request);
-        this.outcome = session.newFuture();
+        this.leaseTime = new LeaseTime(request, context.time(), context.heartbeats());
+        this.outcome = outbox.newFuture();
         outcome.whenComplete((lease, failure) -> {
             if (outcome.isCancelled()) {
                 cancelled();
@@ -97,7 +97,7 @@ final class RemoteRequest implements ClaimHandle {
     /** Sends the request. */
     void ask() {
         begin(this::askServer);
-        Duration forTry = backend.config().connectTimeout();
+        Duration forTry = context.settings().connectTimeout();
         request.waitLimit()
                 .ifPresent(limit -> setTimer(this::limitPassed, (request.isTry() ? forTry : limit).toNanos()));
     }
@@ -105,14 +105,14 @@ final class RemoteRequest implements ClaimHandle {
     /** Asks the server for the grant that was handed off. */
     void adopt(OwnerKey ticket) {
         begin(() -> submit(request.toAdoption(Origin.NONE, ticket, key)));
-        setTimer(this::adoptionOverdue, backend.config().connectTimeout().toNanos());
+        setTimer(this::adoptionOverdue, context.settings().connectTimeout().toNanos());
     }
 
     private void begin(Runnable first) {
         // Registered before the request is sent, because the notice of a grant may arrive before the answer.
-        backend.remember(key, this);
+        context.claims().remember(key, this);
         leaseTime.begin();
-        if (backend.isClosed()) {
+        if (context.claims().isClosed()) {
             clientClosed();
         } else {
             first.run();
@@ -126,11 +126,11 @@ final class RemoteRequest implements ClaimHandle {
     private void submit(Command command) {
         PendingRequest fresh;
         synchronized (this) {
-            fresh = new PendingRequest(command, new AskedFor(key, queued), session.now());
+            fresh = new PendingRequest(command, new AskedFor(key, queued), outbox.now());
             // Set before the request is sent, because its answer may arrive before the call returns.
             ask = fresh;
         }
-        session.submit(fresh);
+        outbox.submit(fresh);
     }
 
     /** Receives the answer to a request that was sent under a certain key. */
@@ -189,18 +189,18 @@ final class RemoteRequest implements ClaimHandle {
             old = key;
             again = !tooLate;
             if (again) {
-                backend.forget(key);
+                context.claims().forget(key);
                 key = Keys.next();
                 queued = false;
                 token = 0;
                 leaseTime.restart(null);
-                backend.remember(key, this);
+                context.claims().remember(key, this);
             }
         }
         if (request.options().atLeast().isPresent()) {
             // The old key may have been granted and lost. Its minimum time would then block all clients, including this
             // one.
-            session.giveBack(old);
+            outbox.giveBack(old);
         }
         if (again) {
             askServer();
@@ -261,8 +261,8 @@ final class RemoteRequest implements ClaimHandle {
 
     /** Renews the grant before the caller gets it, because too much of its validity has already passed. */
     private void renewFirst() {
-        session.heartbeat();
-        session.submit(new Command.Renew(Origin.NONE, key(), 0), new PendingRequest.CommandAnswer() {
+        outbox.heartbeat();
+        outbox.submit(new Command.Renew(Origin.NONE, key(), 0), new PendingRequest.CommandAnswer() {
             @Override
             public void answered(Event event, SendTime sent) {
                 if (event instanceof Event.Renewed) {
@@ -294,10 +294,10 @@ final class RemoteRequest implements ClaimHandle {
             if (state != State.WAITING || token == 0 || withdrawing) {
                 return;
             }
-            grant = new RemoteGrant(backend, number, request, leaseTime, key, token);
+            grant = new RemoteGrant(context, number, request, leaseTime, key, token);
             state = State.GRANTED;
             cancelTimer();
-            backend.remember(key, grant);
+            context.claims().remember(key, grant);
         }
         Lease lease = grant.begin();
         if (!outcome.complete(Optional.of(lease))) {
@@ -322,7 +322,7 @@ final class RemoteRequest implements ClaimHandle {
         synchronized (this) {
             asked = queued ? null : ask;
         }
-        return asked != null && session.takeBack(asked);
+        return asked != null && outbox.takeBack(asked);
     }
 
     /** Ends the wait at its limit. The caller gets "not granted" only if the server had not granted before the withdrawal (L5, S9). */
@@ -335,8 +335,8 @@ final class RemoteRequest implements ClaimHandle {
             withdrawing = true;
         }
         // With a connection, even an unsent request stays queued: only the server can say that the lock is taken.
-        if ((request.isTry() || !session.isReady()) && takeBack()) {
-            failUnsent("no server could be reached: " + session.reconnection().trouble());
+        if ((request.isTry() || !outbox.isReady()) && takeBack()) {
+            failUnsent("no server could be reached: " + outbox.trouble());
             return;
         }
         setTimer(this::withdrawalOverdue, WITHDRAWAL_NANOS);
@@ -344,7 +344,7 @@ final class RemoteRequest implements ClaimHandle {
     }
 
     private void withdraw(OwnerKey withdrawn, Runnable done) {
-        session.submit(new Command.Withdraw(Origin.NONE, withdrawn), new PendingRequest.CommandAnswer() {
+        outbox.submit(new Command.Withdraw(Origin.NONE, withdrawn), new PendingRequest.CommandAnswer() {
             @Override
             public void answered(Event event, SendTime sent) {
                 if (!(event instanceof Event.Granted granted)) {
@@ -357,7 +357,7 @@ final class RemoteRequest implements ClaimHandle {
                     granted(granted.token(), null);
                 } else {
                     // For an adopted grant the minimum time counts, because the earlier holder has used the grant.
-                    session.submit(new Command.Release(Origin.NONE, withdrawn, !isAdoption()), PendingRequest.IGNORED);
+                    outbox.submit(new Command.Release(Origin.NONE, withdrawn, !isAdoption()), PendingRequest.IGNORED);
                 }
             }
 
@@ -366,7 +366,7 @@ final class RemoteRequest implements ClaimHandle {
                 // A grant ends with its session, but its minimum time does not.
                 if (failure.cause() == Cause.SESSION_OVER
                         && request.options().atLeast().isPresent()) {
-                    session.giveBack(withdrawn);
+                    outbox.giveBack(withdrawn);
                 }
             }
         });
@@ -390,8 +390,7 @@ final class RemoteRequest implements ClaimHandle {
     private void adoptionOverdue() {
         String what = "the handed-off lease on '" + request.name() + "' was ";
         if (takeBack()) {
-            fail(new UnavailableException(what + "not adopted: no server could be reached: "
-                    + session.reconnection().trouble()));
+            fail(new UnavailableException(what + "not adopted: no server could be reached: " + outbox.trouble()));
         } else if (isWaiting()) {
             fail(new IndeterminateException(
                     what + "perhaps adopted: the server did not answer. It is given back as soon as it does"));
@@ -438,7 +437,7 @@ final class RemoteRequest implements ClaimHandle {
             cancelTimer();
             old = key;
         }
-        backend.forget(old);
+        context.claims().forget(old);
         leaseTime.end();
         return true;
     }
@@ -497,11 +496,11 @@ final class RemoteRequest implements ClaimHandle {
      * wait for it.
      */
     private void setTimer(Runnable task, long delayNanos) {
-        backend.onLoop(() -> {
+        context.connector().execute(() -> {
             synchronized (this) {
                 if (state == State.WAITING) {
                     cancelTimer();
-                    timer = backend.time().schedule(() -> backend.onLoop(task), delayNanos);
+                    timer = context.time().schedule(() -> context.connector().execute(task), delayNanos);
                 }
             }
         });

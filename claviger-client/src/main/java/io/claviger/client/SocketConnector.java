@@ -46,11 +46,11 @@ final class SocketConnector implements Connector {
     /**
      * Creates a connector that is not connected yet.
      *
-     * @throws IllegalArgumentException if a TLS file cannot be used
+     * @param tls null = no encryption
      * @throws io.claviger.UnavailableException if the process cannot open more files
      */
-    SocketConnector(RemoteConfig config) {
-        this.tls = config.tls().map(ClientTls::context).orElse(null);
+    SocketConnector(@Nullable SSLContext tls) {
+        this.tls = tls;
         // Starts the background thread here, so that the caller of connect learns if it cannot start.
         var unused = BackgroundThread.instance();
     }

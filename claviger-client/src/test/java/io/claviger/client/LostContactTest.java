@@ -377,14 +377,14 @@ class LostContactTest extends VirtualFixture {
         }
         a.freeze(false);
         asked.forEach(this::granted);
-        assertThat(a.backend.known()).hasSize(count);
+        assertThat(a.backend.claims().keys()).hasSize(count);
         a.freeze(true);
         List<CompletableFuture<Void>> released =
                 asked.stream().map(lease -> lease.join().releaseAsync()).toList();
         a.freeze(false);
         network.settle();
         assertThat(released).allSatisfy(done -> assertThat(done).isCompleted());
-        assertThat(a.backend.known()).isEmpty();
+        assertThat(a.backend.claims().keys()).isEmpty();
     }
 
     @Test
@@ -402,6 +402,6 @@ class LostContactTest extends VirtualFixture {
         passSeconds(2);
         asked.forEach(lease -> granted(lease).releaseAsync());
         network.settle();
-        assertThat(a.backend.known()).isEmpty();
+        assertThat(a.backend.claims().keys()).isEmpty();
     }
 }

@@ -29,7 +29,7 @@ class ReconnectionTest {
                 .mapToObj(port -> new ServerAddress("localhost", port))
                 .toList();
         RemoteConfig config = RemoteConfig.builder().servers(servers).lazy(true).build();
-        new RemoteBackend(config, time, new Down()).open();
+        new RemoteBackend(config.settings(), time, new Down()).open();
         time.advance(Duration.ofSeconds(20));
 
         assertThat(attempts).containsOnlyKeys(servers);

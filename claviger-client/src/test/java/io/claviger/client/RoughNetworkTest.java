@@ -55,10 +55,11 @@ class RoughNetworkTest {
         List<RemoteBackend> backends = new ArrayList<>();
         List<FutureTask<Integer>> workers = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
-            RemoteBackend backend = RemoteBackend.connect(RemoteConfig.builder()
+            RemoteBackend backend = RemoteConfig.builder()
                     .servers(List.of(RunningServer.address(proxy.address())))
                     .sessionTtl(TTL)
-                    .build());
+                    .build()
+                    .connectBackend();
             backends.add(backend);
             LockClient client = LockClient.over(backend);
             for (int thread = 0; thread < THREADS_PER_CLIENT; thread++) {
@@ -79,7 +80,9 @@ class RoughNetworkTest {
             last.orElseThrow().close();
         }
         for (RemoteBackend backend : backends) {
-            assertThat(backend.known()).as("leases that a client still knows").isEmpty();
+            assertThat(backend.claims().keys())
+                    .as("leases that a client still knows")
+                    .isEmpty();
             backend.close();
         }
     }

@@ -140,8 +140,8 @@ class SharedConnectionTest {
     @Test
     void anAsynchronousCallAfterBlockingOnesReturnsTheSocketToTheBackgroundThread() throws Exception {
         RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
-        SocketConnector connector = new SocketConnector(config);
-        RemoteBackend backend = new RemoteBackend(config, SystemTime.INSTANCE, connector);
+        SocketConnector connector = config.newConnector();
+        RemoteBackend backend = new RemoteBackend(config.settings(), SystemTime.INSTANCE, connector);
         backend.open().join();
         try (LockClient client = LockClient.over(backend)) {
             List<Supplier<CompletableFuture<?>>> calls = List.of(
@@ -332,8 +332,8 @@ class SharedConnectionTest {
     @Test
     void anErrorWhileAFrameIsSentCostsOnlyTheConnection() throws Exception {
         RemoteConfig config = RemoteConfig.parse("claviger://" + RunningServer.address(server.socket()));
-        FailingConnector connector = new FailingConnector(new SocketConnector(config));
-        RemoteBackend backend = new RemoteBackend(config, SystemTime.INSTANCE, connector);
+        FailingConnector connector = new FailingConnector(config.newConnector());
+        RemoteBackend backend = new RemoteBackend(config.settings(), SystemTime.INSTANCE, connector);
         backend.open().join();
         try (LockClient client = LockClient.over(backend)) {
             for (int round = 0; round < 3; round++) {

@@ -178,7 +178,7 @@ final class SimulatedClients {
                 .sessions()
                 .forEach(session -> sessions.merge(session.label(), session.id(), Math::max));
         Set<OwnerKey> known = new HashSet<>();
-        clients.forEach(client -> known.addAll(client.wire.backend.known()));
+        clients.forEach(client -> known.addAll(client.wire.backend.claims().keys()));
         for (LockView lock : network.server.machine().locks("", "", 10, 100)) {
             Stream.concat(lock.holders().stream(), lock.waiters().stream())
                     .filter(claim -> claim.token() == 0 || claim.leaseLeftNanos() == Long.MAX_VALUE)
@@ -260,7 +260,7 @@ final class SimulatedClients {
             violations.add("L3: everything was released, but the server has " + machine.locks("", "", 10, 10));
         }
         clients.forEach(client -> {
-            if (!client.wire.backend.known().isEmpty()) {
+            if (!client.wire.backend.claims().keys().isEmpty()) {
                 violations.add("a client remembers what has ended");
             }
             client.wire.execute(client.wire.locks::close);

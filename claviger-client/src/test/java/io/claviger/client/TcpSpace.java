@@ -41,8 +41,11 @@ final class TcpSpace implements ContractBackend {
 
     @Override
     public LockClient open() {
-        RemoteBackend client = RemoteBackend.connect(
-                config.get().connectTimeout(patience()).executor(executor).build());
+        RemoteBackend client = config.get()
+                .connectTimeout(patience())
+                .executor(executor)
+                .build()
+                .connectBackend();
         clients.add(client);
         return LockClient.over(client);
     }
@@ -79,7 +82,7 @@ final class TcpSpace implements ContractBackend {
 
     /** Waits for an answer. Client and server keep the order, so all earlier requests and notices have arrived by then. */
     private void roundTrip(RemoteBackend client) {
-        if (client.isClosed()) {
+        if (client.claims().isClosed()) {
             return;
         }
         try {

@@ -234,7 +234,7 @@ final class VirtualNetwork implements ContractBackend {
         private volatile boolean frozen;
 
         private VirtualClient(RemoteConfig.Builder config) {
-            backend = new RemoteBackend(config.executor(Runnable::run).build(), time, this);
+            backend = new RemoteBackend(config.executor(Runnable::run).build().settings(), time, this);
             locks = LockClient.over(backend);
             clients.add(this);
         }

@@ -1,0 +1,96 @@
+package io.claviger.client;
+
+import io.claviger.LossReason;
+import io.claviger.engine.OwnerKey;
+import io.claviger.spi.SendTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** The waiting requests and the grants of a client, by their owner keys. Passes the session's events on to them. Thread-safe. */
+final class Claims implements SessionListener {
+    private final Map<OwnerKey, ClaimHandle> byKey = new ConcurrentHashMap<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    /** Registers a claim. The caller then checks {@link #isClosed}, because {@link #close} may have missed the claim. */
+    void remember(OwnerKey key, ClaimHandle claim) {
+        byKey.put(key, claim);
+    }
+
+    void forget(OwnerKey key) {
+        byKey.remove(key);
+    }
+
+    /** Returns the owner keys of all requests and leases that have not ended. */
+    Set<OwnerKey> keys() {
+        return Set.copyOf(byKey.keySet());
+    }
+
+    /** Ends all claims, because the client is being closed. Returns false, and does nothing, if it was called before. */
+    boolean close() {
+        if (!closed.compareAndSet(false, true)) {
+            return false;
+        }
+        byAge().forEach(ClaimHandle::clientClosed);
+        return true;
+    }
+
+    boolean isClosed() {
+        return closed.get();
+    }
+
+    @Override
+    public List<OwnerKey> held() {
+        List<OwnerKey> held = new ArrayList<>();
+        byKey.forEach((key, claim) -> {
+            if (claim.isHeld()) {
+                held.add(key);
+            }
+        });
+        return held;
+    }
+
+    @Override
+    public void attached() {
+        byAge().forEach(ClaimHandle::askIfQueued);
+    }
+
+    @Override
+    public boolean granted(OwnerKey key, long token, @Nullable SendTime sent) {
+        ClaimHandle claim = byKey.get(key);
+        if (claim == null) {
+            return false;
+        }
+        claim.granted(token, sent);
+        return true;
+    }
+
+    @Override
+    public void lost(OwnerKey key, LossReason reason) {
+        ClaimHandle claim = byKey.get(key);
+        if (claim != null) {
+            claim.lose(reason);
+        }
+    }
+
+    @Override
+    public void sessionOver(LossReason reason) {
+        byAge().forEach(claim -> claim.sessionOver(reason));
+    }
+
+    @Override
+    public void unreachable(PendingRequest.Failure failure) {
+        byAge().forEach(claim -> claim.unreachable(failure));
+    }
+
+    private List<ClaimHandle> byAge() {
+        List<ClaimHandle> all = new ArrayList<>(byKey.values());
+        all.sort(Comparator.comparingLong(ClaimHandle::number));
+        return all;
+    }
+}

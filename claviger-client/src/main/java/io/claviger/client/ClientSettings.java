@@ -1,0 +1,38 @@
+package io.claviger.client;
+
+import io.claviger.ServerAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * The settings of a client that do not depend on its {@link Connector}. The public configuration checks them.
+ *
+ * @param password empty = none
+ * @param label asked whenever a session or an administrator's connection opens
+ */
+record ClientSettings(
+        List<ServerAddress> servers,
+        String password,
+        Duration sessionTtl,
+        Duration connectTimeout,
+        Supplier<String> label,
+        Executor executor,
+        boolean lazy) {
+    /** A server that accepted the connection may take this many connect timeouts for its first response. */
+    static final int FIRST_RESPONSE_FACTOR = 3;
+
+    private static final long MIN_ATTEMPT_NANOS = 1_000_000_000L;
+
+    /** Returns the timeout of one attempt to connect: a server's share of the connect timeout, but at least 1 s. */
+    long attemptNanos() {
+        return Math.max(MIN_ATTEMPT_NANOS, connectTimeout.toNanos() / servers.size());
+    }
+
+    /** Does not show the password. */
+    @Override
+    public String toString() {
+        return "ClientSettings" + servers;
+    }
+}
