@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.wire.Request.ManageNodes;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
@@ -207,6 +208,8 @@ public final class RemoteAdmin implements AutoCloseable {
     /** A new node gets all data before it is a member. The server gives up after a minute. */
     private static final long MEMBERS_NANOS = 65_000_000_000L;
 
+    private static final int NO_WAITERS = 0;
+
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
     private final ClientSettings settings;
@@ -234,7 +237,7 @@ public final class RemoteAdmin implements AutoCloseable {
      * @param limit the maximum number of names, 1 to {@value #MAX_PAGE}; a page may be shorter although more names follow
      */
     public LockPage locks(String prefix, String after, int limit) {
-        Response.Locks page = (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, 0));
+        Response.Locks page = (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
         return new LockPage(page.locks().stream().map(RemoteAdmin::lock).toList(), page.more());
     }
 
@@ -256,14 +259,14 @@ public final class RemoteAdmin implements AutoCloseable {
 
     /** Returns a name in use with up to {@value #MAX_PAGE} waiters. Returns empty if the name has neither holders nor waiters. */
     public Optional<Report> lock(String name) {
-        Response.Locks found = read(name, MAX_PAGE);
+        Response.Locks found = readLock(name, MAX_PAGE);
         List<Wait> cycle = found.suspectedCycle().stream()
                 .map(wait -> new Wait(wait.actor(), wait.name()))
                 .toList();
         return found.locks().stream().findFirst().map(view -> new Report(lock(view), cycle));
     }
 
-    private Response.Locks read(String name, int maxWaiters) {
+    private Response.Locks readLock(String name, int maxWaiters) {
         return (Response.Locks) ask(number -> new Request.ReadLock(number, name, maxWaiters));
     }
 
@@ -327,7 +330,7 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the server is not a node of a cluster
      */
     public List<Node> nodes() {
-        return manage("", "");
+        return askForNodes(ManageNodes::list);
     }
 
     /**
@@ -337,7 +340,7 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the node cannot be let in, with the reason
      */
     public List<Node> letIn(String node, String address) {
-        return manage(node, address);
+        return askForNodes(number -> ManageNodes.add(number, node, address));
     }
 
     /**
@@ -346,12 +349,12 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the node cannot be removed, with the reason
      */
     public List<Node> remove(String node) {
-        return manage(node, Request.ManageNodes.REMOVE);
+        return askForNodes(number -> ManageNodes.remove(number, node));
     }
 
-    private List<Node> manage(String node, String address) {
+    private List<Node> askForNodes(LongFunction<Request> form) {
         Response.Nodes answer =
-                (Response.Nodes) ask(number -> new Request.ManageNodes(number, node, address), MEMBERS_NANOS);
+                (Response.Nodes) ask(form, MEMBERS_NANOS);
         if (!answer.problem().isEmpty()) {
             throw new RejectedException(answer.problem());
         }
@@ -390,7 +393,7 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     private long newestToken(String name) {
-        return read(name, 0).locks().stream()
+        return readLock(name, NO_WAITERS).locks().stream()
                 .flatMap(lock -> lock.holders().stream())
                 .mapToLong(ClaimView::token)
                 .max()

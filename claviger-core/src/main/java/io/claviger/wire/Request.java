@@ -135,6 +135,21 @@ public sealed interface Request {
     record ManageNodes(long sequence, String node, String address) implements AdminQuestion {
         /** Stands in the place of the address to remove a node. */
         public static final String REMOVE = "-";
+
+        /** Returns the request that only lists the nodes. */
+        public static ManageNodes list(long sequence) {
+            return new ManageNodes(sequence, "", "");
+        }
+
+        /** Returns the request that adds a member. With an empty address, it replaces the member with the same name. */
+        public static ManageNodes add(long sequence, String node, String address) {
+            return new ManageNodes(sequence, node, address);
+        }
+
+        /** Returns the request that removes a member. */
+        public static ManageNodes remove(long sequence, String node) {
+            return new ManageNodes(sequence, node, REMOVE);
+        }
     }
 
     /**
