@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.internal.ClientLabel;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.engine.Limits;
@@ -163,7 +164,7 @@ public final class RemoteConfig {
 
     /** Returns the client's label, which people see beside its locks. */
     public String label() {
-        return label.orElseGet(() -> ClientLabel.ofThisProcess(program));
+        return label.orElseGet(() -> ClientLabel.SERVER.ofThisProcess(program));
     }
 
     /** Returns the executor for listeners and dependent stages. */
@@ -276,7 +277,7 @@ public final class RemoteConfig {
          * process id and program.
          */
         public Builder label(String text) {
-            this.label = Optional.of(ClientLabel.cut(text));
+            this.label = Optional.of(ClientLabel.SERVER.cut(text));
             return this;
         }
 

@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import io.claviger.internal.ClientLabel;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.items.Claim;
@@ -171,7 +172,7 @@ public final class DynamoConfig {
 
     /** Returns the label of this client. People read it beside the client's locks. */
     public String label() {
-        return label.orElseGet(() -> program.map(ClientLabel::ofThisProcess).orElseGet(ClientLabel::ofThisProcess));
+        return label.orElseGet(() -> ClientLabel.TABLE.ofThisProcess(program.orElseGet(ClientLabel::program)));
     }
 
     /** Returns the executor that runs listeners and dependent stages. */
@@ -342,7 +343,7 @@ public final class DynamoConfig {
          * is cut. The default is the host name, the process id and the program.
          */
         public Builder label(String text) {
-            this.label = Optional.of(ClientLabel.cut(text));
+            this.label = Optional.of(ClientLabel.TABLE.cut(text));
             return this;
         }
 

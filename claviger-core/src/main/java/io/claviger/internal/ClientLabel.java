@@ -1,0 +1,55 @@
+package io.claviger.internal;
+
+import io.claviger.engine.Limits;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Builds the label of a client. People see it beside the locks that the client holds. */
+public enum ClientLabel {
+    /** For a server, such as {@code ada@db1 pid 4711 backup}. */
+    SERVER(true, Limits.MAX_LABEL_LENGTH),
+
+    /** For a DynamoDB table: short, and without the user. Every item contains the label, and a longer item costs more. */
+    TABLE(false, 256);
+
+    private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
+
+    private final boolean withUser;
+    private final int maxLength;
+
+    ClientLabel(boolean withUser, int maxLength) {
+        this.withUser = withUser;
+        this.maxLength = maxLength;
+    }
+
+    /** Returns the command that started this program, without its arguments. */
+    public static String program() {
+        return System.getProperty("sun.java.command", "java").split(" ", 2)[0];
+    }
+
+    /** Returns the default label, with the host, the process id and the program. */
+    public String ofThisProcess(String program) {
+        String user = withUser ? System.getProperty("user.name", "").replaceAll("\\s", "_") : "";
+        return cut((user.isEmpty() ? "" : user + "@") + host() + " pid "
+                + ProcessHandle.current().pid() + " " + program);
+    }
+
+    /** Cuts a text to the maximum length, never in the middle of a character. */
+    public String cut(String text) {
+        if (text.length() <= maxLength) {
+            return text;
+        }
+        return text.substring(0, Character.isHighSurrogate(text.charAt(maxLength - 1)) ? maxLength - 1 : maxLength);
+    }
+
+    /** Returns the host name without the JDK's method, which asks a name server and may take seconds. */
+    private static String host() {
+        try {
+            return Files.readString(HOST_NAME).strip();
+        } catch (IOException elsewhere) {
+            String name = System.getenv("HOSTNAME");
+            return name != null ? name : System.getenv().getOrDefault("COMPUTERNAME", "unknown-host");
+        }
+    }
+}
