@@ -59,9 +59,7 @@ final class AdminConnection implements Connector.Listener {
         }
 
         ClavigerException toUser() {
-            return ending.refused()
-                    ? new RejectedException(ending.message())
-                    : new UnavailableException(ending.message());
+            return ending.toException();
         }
     }
 
@@ -89,7 +87,7 @@ final class AdminConnection implements Connector.Listener {
                 }
             }
             if (System.nanoTime() - begun + TimeUnit.MILLISECONDS.toNanos(pause) >= timeout) {
-                throw new UnavailableException("no server could be reached: " + last.getMessage());
+                throw last.ending.toTimeout();
             }
             pause(pause);
             pause = Math.min(LAST_PAUSE_MILLIS, 2 * pause);
@@ -205,7 +203,7 @@ final class AdminConnection implements Connector.Listener {
             } else if (response instanceof Response.Accepted) {
                 accepted.complete(response);
             } else if (response instanceof Response.Closed closed) {
-                ended(new Ending(closed.refused(), server + ": " + closed.reason()));
+                ended(new Ending(closed.refused(), server + ": " + closed.reason(), ConnectionErrors.reasonOf(closed)));
             }
         }
     }

@@ -240,7 +240,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
                     queue.forgetTimesBefore(frame.applied());
                 }
             } catch (CorruptDataException invalid) {
-                dropStream("the server sent what the protocol does not allow: " + invalid.getMessage());
+                dropStream(new Connector.Ending(false, "the server sent what the protocol does not allow: " + invalid.getMessage()));
                 return;
             }
             // The new holder of a lock goes first, because other threads may wait for it. But a loss counts before a
@@ -438,7 +438,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
         if (last != null) {
             last.end();
-            streamEnded(new Connector.Ending(closed.refused(), closed.reason()));
+            streamEnded(new Connector.Ending(closed.refused(), closed.reason(), ConnectionErrors.reasonOf(closed)));
         }
     }
 
@@ -458,7 +458,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
     // ------------------------------------------------------------------------------------------ the end
 
     @Override
-    public void dropStream(String why) {
+    public void dropStream(Connector.Ending why) {
         Connector.Stream dropped;
         synchronized (this) {
             dropped = stream;
@@ -468,7 +468,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
             detach();
         }
         dropped.end();
-        streamEnded(new Connector.Ending(false, why));
+        streamEnded(why);
     }
 
     private void detach() {
@@ -603,7 +603,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
 
         @Override
         public void stalled() {
-            dropStream("the server does not answer");
+            dropStream(new Connector.Ending(false, "the server does not answer"));
         }
 
         @Override

@@ -2,6 +2,9 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
+import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.TlsFailure;
+import io.claviger.wire.Response;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -9,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.UnresolvedAddressException;
 import java.nio.file.Files;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateExpiredException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +29,13 @@ final class ConnectionErrors {
 
     static Ending whileConnecting(ServerAddress server, Exception failed) {
         if (failed instanceof UnknownHostException || failed instanceof UnresolvedAddressException) {
-            return new Ending(false, server + ": unknown host");
+            return new Ending(false, server + ": unknown host", ConnectFailure.UNKNOWN_HOST);
         }
         if (failed instanceof ConnectException) {
             return new Ending(
-                    false, server + " refuses connections. Is the server running? Start one with: claviger serve");
+                    false,
+                    server + " refuses connections. Is the server running? Start one with: claviger serve",
+                    ConnectFailure.CONNECTION_REFUSED);
         }
         if (server.socket().filter(Files::notExists).isPresent()) {
             return new Ending(false, server + " does not exist. A server prints the path of its socket when it starts");
@@ -41,7 +45,7 @@ final class ConnectionErrors {
 
     static Ending broken(ServerAddress server, Throwable failed) {
         if (failed instanceof SSLException) {
-            return new Ending(true, server + ": " + ofTls(failed));
+            return ofTls(server, failed);
         }
         String reason = failed.getMessage() == null ? failed.getClass().getSimpleName() : line(failed.getMessage());
         return failed instanceof IOException
@@ -49,28 +53,35 @@ final class ConnectionErrors {
                 : new Ending(false, server + ": " + reason);
     }
 
-    private static String ofTls(Throwable failed) {
-        for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            if (cause instanceof CertificateExpiredException) {
-                return "the server's certificate has expired. Replace it on the server";
-            }
+    private static Ending ofTls(ServerAddress server, Throwable failed) {
+        TlsFailure failure = TlsFailure.of(failed);
+        String problem = switch (failure) {
+            case EXPIRED_CERTIFICATE -> "the server's certificate has expired. Replace it on the server";
+            case UNTRUSTED_CERTIFICATE ->
+                "the server's certificate is not trusted. Pass its CA with --tls-ca FILE (in a URL: ca=FILE)";
+            case INVALID_CERTIFICATE -> "the server's certificate is not accepted: " + certificateProblem(failed);
+            case CLIENT_CERTIFICATE ->
+                "the server asks for a client certificate that it trusts. Pass one with cert=FILE and key=FILE";
+            case PLAIN_TEXT -> "the server does not speak TLS there";
+            case OTHER -> "TLS failed: " + line(failed.getMessage());
+        };
+        ConnectFailure reason = failure == TlsFailure.UNTRUSTED_CERTIFICATE
+                ? ConnectFailure.UNTRUSTED_CERTIFICATE
+                : ConnectFailure.OTHER;
+        return new Ending(true, server + ": " + problem, reason);
+    }
+
+    private static String certificateProblem(Throwable failed) {
+        Throwable cause = failed;
+        while (!(cause instanceof CertificateException) && cause.getCause() != null) {
+            cause = cause.getCause();
         }
-        for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            String text = cause.getMessage() == null ? "" : cause.getMessage();
-            if (text.contains("unable to find valid certification path") || text.contains("does not chain")) {
-                return "the server's certificate is not trusted. Pass its CA with --tls-ca FILE (in a URL: ca=FILE)";
-            }
-            if (text.contains("certificate_required") || text.contains("bad_certificate")) {
-                return "the server asks for a client certificate that it trusts. Pass one with cert=FILE and key=FILE";
-            }
-            if (text.contains("nrecognized SSL message")) {
-                return "the server does not speak TLS there";
-            }
-            if (cause instanceof CertificateException) {
-                return "the server's certificate is not accepted: " + line(text);
-            }
-        }
-        return "TLS failed: " + line(failed.getMessage());
+        return line(cause.getMessage());
+    }
+
+    /** Returns why a server has announced the end of a connection. The protocol has no code for that, only a text. */
+    static ConnectFailure reasonOf(Response.Closed closed) {
+        return closed.reason().contains("password") ? ConnectFailure.PASSWORD : ConnectFailure.OTHER;
     }
 
     /**

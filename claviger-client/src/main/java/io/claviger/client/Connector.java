@@ -1,5 +1,9 @@
 package io.claviger.client;
 
+import io.claviger.ClavigerException;
+import io.claviger.UnavailableException;
+import io.claviger.RejectedException;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
 import java.nio.ByteBuffer;
@@ -62,6 +66,21 @@ interface Connector extends AutoCloseable {
      *
      * @param refused whether another attempt is useless: wrong password, wrong certificate, another protocol
      * @param message one line that names the server and the problem
+     * @param reason the problem, for code that decides by it
      */
-    record Ending(boolean refused, String message) {}
+    record Ending(boolean refused, String message, ConnectFailure reason) {
+        Ending(boolean refused, String message) {
+            this(refused, message, ConnectFailure.OTHER);
+        }
+
+        /** Returns the exception for the caller who used this connection. */
+        ClavigerException toException() {
+            return reason.attachTo(refused ? new RejectedException(message) : new UnavailableException(message));
+        }
+
+        /** Returns the exception for a caller whose connect timeout has passed, if this was the last attempt. */
+        UnavailableException toTimeout() {
+            return reason.attachTo(new UnavailableException("no server could be reached: " + message));
+        }
+    }
 }

@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.client.Connector.Ending;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
@@ -39,7 +40,7 @@ final class Reconnection {
         boolean isAlive();
 
         /** Closes a connection that does not answer. The session continues. */
-        void dropStream(String why);
+        void dropStream(Ending why);
 
         /** Fails the requests that have waited too long to be sent. */
         void failStale(long limitNanos, String trouble);
@@ -65,7 +66,9 @@ final class Reconnection {
     private int attempts;
     private int failures;
     private boolean stopped;
-    private String trouble = "no answer yet";
+    
+    /** Why the latest attempt failed. Never a refusal, because it may stand for a later attempt that got no response. */
+    private Ending trouble = new Ending(false, "no answer yet");
 
     Reconnection(ClientSettings settings, TimeSource time, Executor loop, Target target) {
         this.target = target;
@@ -89,7 +92,7 @@ final class Reconnection {
 
     /** Returns the latest reason why no connection was possible, in one line. */
     synchronized String trouble() {
-        return trouble;
+        return trouble.message();
     }
 
     /** Notes that a session was opened or continued. */
@@ -102,19 +105,19 @@ final class Reconnection {
     }
 
     /** Handles a connection that ended or was never established, and plans the next attempt. */
-    void failed(Connector.Ending ending) {
+    void failed(Ending ending) {
         long delay;
         boolean first = !opened.isDone();
         synchronized (this) {
-            trouble = ending.message();
+            trouble = new Ending(false, ending.message(), ending.reason());
             cancelTimer();
             failures++;
             delay = failures % servers.size() != 0 ? 0 : delayNanos(failures / servers.size() - 1);
         }
         if (ending.refused() && (first || !target.isAlive())) {
-            refusedForGood(ending.message());
+            giveUp(ending.toException());
         } else if (first && leftNanos() <= delay) {
-            giveUp(new UnavailableException("no server could be reached: " + ending.message()));
+            giveUp(ending.toTimeout());
         } else {
             target.failStale(timeoutNanos, ending.message());
             setTimer(this::attempt, delay);
@@ -144,7 +147,7 @@ final class Reconnection {
         ServerAddress server;
         long limit;
         int number;
-        String message;
+        Ending silence;
         synchronized (this) {
             if (stopped || target.hasStream()) {
                 return;
@@ -153,8 +156,8 @@ final class Reconnection {
             server = servers.get(attempts % servers.size());
             // The last attempt may be too short for an answer. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();
-            message = cutShort ? trouble : server + " does not answer";
-            trouble = opened.isDone() ? trouble : message;
+            silence = cutShort ? trouble : new Ending(false, server + " does not answer");
+            trouble = opened.isDone() ? trouble : silence;
             number = ++attempts;
         }
         target.connect(server);
@@ -162,14 +165,14 @@ final class Reconnection {
             // The first call also loads classes, which takes a while on a busy machine.
             begun = attempts == 1 ? SendTime.now(time) : begun;
         }
-        setTimer(() -> overdue(number, message, limit), limit);
+        setTimer(() -> overdue(number, silence, limit), limit);
     }
 
     /**
      * Gives up a connection that no server has accepted in time. A busy server gets more time for its answer, but not while a session is
      * alive: then a new connection may still save the session.
      */
-    private void overdue(int number, String message, long waitedNanos) {
+    private void overdue(int number, Ending silence, long waitedNanos) {
         synchronized (this) {
             if (number != attempts || !target.hasStream()) {
                 // The connection ended just before this, and the timer for the next attempt must stay.
@@ -177,9 +180,9 @@ final class Reconnection {
             }
         }
         if (target.isConnecting() || target.isAlive()) {
-            target.dropStream(message);
+            target.dropStream(silence);
         } else {
-            setTimer(() -> target.dropStream(message), waitedNanos * (ClientSettings.FIRST_RESPONSE_FACTOR - 1));
+            setTimer(() -> target.dropStream(silence), waitedNanos * (ClientSettings.FIRST_RESPONSE_FACTOR - 1));
         }
     }
 

@@ -9,6 +9,7 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.client.RemoteConfig.TlsFiles;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
@@ -72,7 +73,9 @@ class ConnectErrorsTest {
         Path socket = folder.resolve("none");
         assertThat(catchThrowable(() -> LockClient.connect("claviger+unix:" + socket + "?connect-timeout=2s")))
                 .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining(socket + " does not exist");
+                .hasMessageContaining(socket + " does not exist")
+                .extracting(ConnectFailure::of)
+                .isEqualTo(ConnectFailure.OTHER);
     }
 
     /** Opens a port that answers each connection with the given text, or repeats the received bytes if there is none. */
@@ -114,7 +117,9 @@ class ConnectErrorsTest {
         assertThat(told)
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("no-such-host.invalid:7654")
-                .hasMessageContaining("unknown host");
+                .hasMessageContaining("unknown host")
+                .extracting(ConnectFailure::of)
+                .isEqualTo(ConnectFailure.UNKNOWN_HOST);
     }
 
     @Test
@@ -126,7 +131,9 @@ class ConnectErrorsTest {
         assertThat(trouble(RemoteConfig.builder(), port))
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("localhost:" + port)
-                .hasMessageContaining("refuses connections");
+                .hasMessageContaining("refuses connections")
+                .extracting(ConnectFailure::of)
+                .isEqualTo(ConnectFailure.CONNECTION_REFUSED);
     }
 
     @Test
@@ -214,7 +221,9 @@ class ConnectErrorsTest {
                             RemoteConfig.builder().tls(certificates.trusting()),
                             server.socket().getPort()))
                     .isInstanceOf(RejectedException.class)
-                    .hasMessageContaining("does not speak TLS");
+                    .hasMessageContaining("does not speak TLS")
+                    .extracting(ConnectFailure::of)
+                    .isEqualTo(ConnectFailure.OTHER);
         }
     }
 
@@ -237,7 +246,9 @@ class ConnectErrorsTest {
                             RemoteConfig.builder().tls(ofThisJava),
                             server.socket().getPort()))
                     .isInstanceOf(RejectedException.class)
-                    .hasMessageContaining("not trusted. Pass its CA with --tls-ca FILE");
+                    .hasMessageContaining("not trusted. Pass its CA with --tls-ca FILE")
+                    .extracting(ConnectFailure::of)
+                    .isEqualTo(ConnectFailure.UNTRUSTED_CERTIFICATE);
         }
     }
 
@@ -263,10 +274,29 @@ class ConnectErrorsTest {
             int port = server.socket().getPort();
             assertThat(trouble(RemoteConfig.builder().password("wrong"), port))
                     .isInstanceOf(RejectedException.class)
-                    .hasMessageContaining("wrong password");
+                    .hasMessageContaining("wrong password")
+                    .extracting(ConnectFailure::of)
+                    .isEqualTo(ConnectFailure.PASSWORD);
             assertThat(trouble(RemoteConfig.builder(), port))
                     .isInstanceOf(RejectedException.class)
-                    .hasMessageContaining("password is required");
+                    .hasMessageContaining("password is required")
+                    .extracting(ConnectFailure::of)
+                    .isEqualTo(ConnectFailure.PASSWORD);
+        }
+    }
+
+    @Test
+    void anAdministratorLearnsTheReasonToo() {
+        RemoteConfig.Builder config = RemoteConfig.builder().connectTimeout(TIMEOUT);
+        try (RunningServer server = new RunningServer(
+                Security.builder().password("right").build(),
+                RemoteConfig.builder().password("right"))) {
+            config.servers(List.of(RunningServer.address(server.socket())));
+            assertThat(catchThrowable(config.build()::connectAdmin))
+                    .isExactlyInstanceOf(RejectedException.class)
+                    .hasNoCause()
+                    .extracting(ConnectFailure::of)
+                    .isEqualTo(ConnectFailure.PASSWORD);
         }
     }
 

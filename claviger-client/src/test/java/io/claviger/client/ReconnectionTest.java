@@ -1,8 +1,10 @@
 package io.claviger.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.claviger.ServerAddress;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.test.VirtualTime;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -10,7 +12,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -29,7 +33,7 @@ class ReconnectionTest {
                 .mapToObj(port -> new ServerAddress("localhost", port))
                 .toList();
         RemoteConfig config = RemoteConfig.builder().servers(servers).lazy(true).build();
-        new RemoteBackend(config.settings(), time, new Down()).open();
+        new RemoteBackend(config.settings(), time, new Down(Integer.MAX_VALUE)).open();
         time.advance(Duration.ofSeconds(20));
 
         assertThat(attempts).containsOnlyKeys(servers);
@@ -41,12 +45,34 @@ class ReconnectionTest {
         }
     }
 
-    /** Fails each connection after a microsecond. */
+    @Test
+    void aLastAttemptThatIsCutShortKeepsTheReasonOfTheOneBefore() {
+        CompletableFuture<Void> opened =
+                new RemoteBackend(RemoteConfig.builder().build().settings(), time, new Down(1)).open();
+        time.advance(Duration.ofSeconds(20));
+
+        assertThat(opened).isCompletedExceptionally();
+        assertThat(catchThrowable(opened::join).getCause())
+                .hasMessage("no server could be reached: connection refused")
+                .extracting(ConnectFailure::of)
+                .isEqualTo(ConnectFailure.CONNECTION_REFUSED);
+    }
+
+    /** Fails a number of connections to each server after a microsecond. Later ones are never accepted. */
     private final class Down implements Connector, Connector.Stream {
+        private final int refusals;
+
+        Down(int refusals) {
+            this.refusals = refusals;
+        }
+
         @Override
         public Stream open(ServerAddress server, Listener listener) {
             attempts.computeIfAbsent(server, first -> new ArrayList<>()).add(time.nanoTime());
-            time.schedule(() -> listener.ended(new Ending(false, "connection refused")), 1_000);
+            if (attempts.get(server).size() <= refusals) {
+                Ending refused = new Ending(false, "connection refused", ConnectFailure.CONNECTION_REFUSED);
+                time.schedule(() -> listener.ended(refused), 1_000);
+            }
             return this;
         }
 

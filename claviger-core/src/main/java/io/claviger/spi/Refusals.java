@@ -1,5 +1,6 @@
 package io.claviger.spi;
 
+import io.claviger.internal.Reasons;
 import io.claviger.ClavigerException;
 import io.claviger.DeadlockException;
 import io.claviger.RejectedException;
@@ -21,7 +22,8 @@ public final class Refusals {
                             .map(wait -> new DeadlockException.Wait(wait.actor(), wait.name()))
                             .toList());
         }
-        return new RejectedException(describe(request, ((Event.Rejected) refusal).reason()));
+        Rejection reason = ((Event.Rejected) refusal).reason();
+        return Reasons.attach(new RejectedException(describe(request, reason)), reason);
     }
 
     private static String describe(AcquireRequest request, Rejection reason) {

@@ -135,7 +135,7 @@ final class Connection {
         if (failed.kind() != Outcome.Kind.HOPELESS) {
             return new UnavailableException(failed.message());
         }
-        String more = failed.message().startsWith("there is no table")
+        String more = SdkFailures.isMissingTable(failure)
                 ? "; create it (claviger table create), or see whether region and endpoint are right"
                 : "";
         return new RejectedException(failed.message() + more);

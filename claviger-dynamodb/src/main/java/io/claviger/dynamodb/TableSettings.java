@@ -1,5 +1,6 @@
 package io.claviger.dynamodb;
 
+import io.claviger.dynamodb.sdk.SettingNames;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -119,7 +120,7 @@ final class TableSettings {
     void deletionProtection() {
         if (!Boolean.TRUE.equals(table.deletionProtectionEnabled())) {
             note(
-                    "deletion protection",
+                    SettingNames.DELETION_PROTECTION,
                     failure(service.ask(
                                     name,
                                     client -> client.updateTable(request -> request.tableName(name)

@@ -1,5 +1,6 @@
 package io.claviger.ldlm;
 
+import io.claviger.internal.TlsFailure;
 import io.claviger.ServerAddress;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -45,26 +46,13 @@ record CallFailure(boolean refused, String message) {
         }
         Throwable http = find(cause, Http2Exception.class);
         String detail = http == null ? text : line(http.getMessage());
-        if (isOtherProtocol(detail.toLowerCase(Locale.ROOT))) {
-            return new CallFailure(
-                    true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
-        }
         Throwable broken = find(cause, IOException.class);
         String how = broken == null ? text : line(broken.getMessage());
-        if (how.startsWith("Network closed") || how.contains("reset") || how.contains("roken")) {
-            return new CallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
-        }
-        return new CallFailure(false, server + " is unavailable: " + (how.isEmpty() ? status.getCode() : how));
-    }
-
-    /**
-     * Returns whether this is a message of Netty or gRPC about a server that does not speak HTTP/2, or answers with a
-     * web page.
-     */
-    private static boolean isOtherProtocol(String detail) {
-        return detail.contains("first received frame was not settings")
-                || detail.contains("http/1.")
-                || detail.contains("http status code");
+        return switch (TransportFailure.of(detail, how)) {
+            case OTHER_PROTOCOL -> new CallFailure(true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
+            case BROKEN -> new CallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
+            case OTHER -> new CallFailure(false, server + " is unavailable: " + (how.isEmpty() ? status.getCode() : how));
+        };
     }
 
     private static String ofTls(Throwable tls) {
@@ -73,13 +61,11 @@ record CallFailure(boolean refused, String message) {
             root = root.getCause();
         }
         String text = line(root.getMessage());
-        if (text.contains("not an SSL/TLS record")) {
-            return "the server does not speak TLS there";
-        }
-        if (text.contains("unable to find valid certification path")) {
-            return "the server's certificate is not trusted; pass its CA";
-        }
-        return text.isEmpty() ? root.getClass().getSimpleName() : text;
+        return switch (TlsFailure.of(root)) {
+            case PLAIN_TEXT -> "the server does not speak TLS there";
+            case UNTRUSTED_CERTIFICATE -> "the server's certificate is not trusted; pass its CA";
+            default -> text.isEmpty() ? root.getClass().getSimpleName() : text;
+        };
     }
 
     private static <T extends Throwable> @Nullable Throwable find(@Nullable Throwable from, Class<T> kind) {

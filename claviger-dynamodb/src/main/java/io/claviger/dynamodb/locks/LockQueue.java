@@ -1,5 +1,8 @@
 package io.claviger.dynamodb.locks;
 
+import io.claviger.engine.Rejection;
+import io.claviger.engine.Event;
+import io.claviger.spi.Refusals;
 import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
@@ -298,13 +301,17 @@ final class LockQueue {
     }
 
     private void reject(DynamoRequest head, String why) {
-        waiting.remove(head);
-        head.fail(new RejectedException(why));
+        reject(head, new RejectedException(why));
     }
 
-    private String otherCapacity(DynamoRequest head) {
-        return "'" + name + "' is in use with another capacity than " + head.asked.capacity()
-                + "; all who use a name must agree on its capacity";
+    private void reject(DynamoRequest head, ClavigerException refusal) {
+        waiting.remove(head);
+        head.fail(refusal);
+    }
+
+    /** Returns the refusal that the engine would give. A table has no sessions, so the session is 0. */
+    private static ClavigerException otherCapacity(DynamoRequest head) {
+        return Refusals.of(head.asked, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
     }
 
     private UnavailableException unavailable(String why) {

@@ -71,7 +71,7 @@ public final class NoAnswer {
                     + "; an endpoint without TLS begins with http://, not https://");
         } else if (cause.getClass().getSimpleName().equals(NO_JSON)) {
             return Optional.of(SdkFailures.noDynamo("it does not write JSON"));
-        } else if (cause instanceof IOException && message.startsWith("The connection was closed during the request")) {
+        } else if (SdkProblem.of(cause) == SdkProblem.CLOSED_BEFORE_RESPONSE) {
             return Optional.of("the connection was closed before it came");
         }
         return Optional.empty();

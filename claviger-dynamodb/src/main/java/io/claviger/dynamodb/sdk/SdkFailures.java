@@ -40,7 +40,7 @@ public final class SdkFailures {
     }
 
     public static Outcome.Failed failed(Throwable wrapped, String table) {
-        if (Callbacks.cause(wrapped) instanceof ResourceNotFoundException) {
+        if (isMissingTable(wrapped)) {
             return refused(Callbacks.cause(wrapped), "there is no table '" + table + "'");
         }
         return failedAt(wrapped, "the table '" + table + "'");
@@ -55,7 +55,7 @@ public final class SdkFailures {
         Throwable failure = Callbacks.cause(wrapped);
         if (failure instanceof AwsServiceException answer) {
             return answered(answer, place);
-        } else if (failure instanceof SdkClientException && isAboutCredentials(failure)) {
+        } else if (SdkProblem.of(failure) == SdkProblem.NO_CREDENTIALS) {
             return refused(failure, NoCredentials.line(failure));
         } else if (isClosed(failure)) {
             return new Outcome.Failed(Kind.HOPELESS, "the client of DynamoDB is closed");
@@ -81,7 +81,7 @@ public final class SdkFailures {
             return new Outcome.Failed(Kind.PERHAPS_DONE, place + " is in trouble: " + how);
         } else if (code.isEmpty()) {
             return refused(answer, noDynamo("HTTP status " + answer.statusCode()));
-        } else if (said.contains("Item size")) {
+        } else if (SdkProblem.of(answer) == SdkProblem.ITEM_TOO_LARGE) {
             return refused(answer, "the item would be longer than the 400 KB that DynamoDB allows");
         }
         return refused(answer, place + " refuses (" + code + "): " + said);
@@ -102,7 +102,8 @@ public final class SdkFailures {
         return failure instanceof IllegalStateException && !NoAnswer.isOfNetty(failure);
     }
 
-    private static boolean isAboutCredentials(Throwable failure) {
-        return String.valueOf(failure.getMessage()).contains("credentials");
+    /** Whether a request about a table failed because there is no such table. */
+    public static boolean isMissingTable(Throwable wrapped) {
+        return Callbacks.cause(wrapped) instanceof ResourceNotFoundException;
     }
 }

@@ -12,6 +12,8 @@ import io.claviger.dynamodb.items.Item;
 import io.claviger.dynamodb.items.NativeLayout;
 import io.claviger.dynamodb.items.SharedItems;
 import io.claviger.dynamodb.locks.ScriptedTable.Accident;
+import io.claviger.engine.Rejection;
+import io.claviger.internal.Reasons;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,6 +92,16 @@ class CrowdsTest extends VirtualFixture {
         passSeconds(1);
         assertThat(done(waiting).isValid()).isTrue();
         assertThat(tableOfB.writes).as("requests").hasSizeLessThan(50);
+    }
+
+    @Test
+    void S10_anotherCapacityIsRefusedWithItsReason() {
+        takeAll(a.semaphore("x", 2), 1);
+
+        Throwable refusal = failure(b.lock("x").acquireAsync());
+
+        assertThat(refusal).hasMessageContaining("'x' is in use with another capacity than 1");
+        assertThat(Reasons.has(refusal, Rejection.CAPACITY_MISMATCH)).isTrue();
     }
 
     private List<Lease> takeAll(DistributedSemaphore semaphore, int count) {

@@ -1,0 +1,25 @@
+package io.claviger.internal;
+
+/** The reason why a client could not connect to a server. With several servers, it is that of the server in the message. */
+public enum ConnectFailure {
+    /** The host name has no address. */
+    UNKNOWN_HOST,
+    /** No server listens on the port or the socket. */
+    CONNECTION_REFUSED,
+    /** The password is missing or wrong, or was wrong too often. */
+    PASSWORD,
+    /** No CA that the client trusts has signed the server's certificate. */
+    UNTRUSTED_CERTIFICATE,
+    /** Any other reason, or the exception is not about a connection. */
+    OTHER;
+
+    /** Returns the reason of an exception from opening a client or an administrator's connection. */
+    public static ConnectFailure of(Throwable failure) {
+        return Reasons.find(failure, ConnectFailure.class).orElse(OTHER);
+    }
+
+    /** Attaches this reason to a new exception, and returns that exception. */
+    public <T extends Throwable> T attachTo(T failure) {
+        return this == OTHER ? failure : Reasons.attach(failure, this);
+    }
+}

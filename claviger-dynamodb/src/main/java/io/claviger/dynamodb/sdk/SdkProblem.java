@@ -1,0 +1,36 @@
+package io.claviger.dynamodb.sdk;
+
+import java.io.IOException;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.SdkClientException;
+
+/** A problem for which DynamoDB and its SDK have neither a class nor a code, but only a message. No other class decides by those messages. */
+enum SdkProblem {
+    /** The item would exceed DynamoDB's limit. */
+    ITEM_TOO_LARGE,
+    /** The SDK found no credentials. */
+    NO_CREDENTIALS,
+    /** The connection was closed before the response came. */
+    CLOSED_BEFORE_RESPONSE,
+    /** Any other problem. */
+    OTHER;
+
+    /** Returns the problem of this exception itself, not that of its causes. */
+    static SdkProblem of(Throwable failure) {
+        if (failure instanceof AwsServiceException response) {
+            AwsErrorDetails details = response.awsErrorDetails();
+            return details != null && String.valueOf(details.errorMessage()).contains("Item size")
+                    ? ITEM_TOO_LARGE
+                    : OTHER;
+        }
+        String text = String.valueOf(failure.getMessage());
+        if (failure instanceof SdkClientException && text.contains("credentials")) {
+            return NO_CREDENTIALS;
+        }
+        if (failure instanceof IOException && text.startsWith("The connection was closed during the request")) {
+            return CLOSED_BEFORE_RESPONSE;
+        }
+        return OTHER;
+    }
+}
