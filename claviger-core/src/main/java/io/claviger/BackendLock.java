@@ -14,7 +14,7 @@ import java.util.function.Function;
 
 /** A lock on a number of permits of one name, over any {@link LockBackend}. */
 final class BackendLock implements DistributedSemaphore {
-    /** Longer time limits are cut to this length, which fits into a {@code long} of nanoseconds. */
+    /** Longer timeouts are cut to this length, which fits into a {@code long} of nanoseconds. */
     private static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
 
     private final LockBackend backend;
@@ -72,7 +72,7 @@ final class BackendLock implements DistributedSemaphore {
 
     @Override
     public Optional<Lease> tryAcquire() {
-        // The answer does not depend on other clients, so an interrupt does not end this call.
+        // The response does not depend on other clients, so an interrupt does not end this call.
         return Callbacks.join(request(Optional.of(Duration.ZERO)));
     }
 

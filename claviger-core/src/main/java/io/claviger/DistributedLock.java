@@ -12,7 +12,7 @@ import java.util.concurrent.locks.Lock;
  * <p>Thread-safe. The object itself holds nothing: keep it, or create a new one for each use. The lock is not
  * reentrant: a holder that acquires it again waits for itself.
  *
- * <p>The methods with a time limit return an empty {@link Optional} when the limit has passed. The request is then
+ * <p>The methods with a timeout return an empty {@link Optional} when the limit has passed. The request is then
  * withdrawn, and nothing stays behind (SPEC L5, S9).
  */
 public interface DistributedLock {
@@ -31,12 +31,12 @@ public interface DistributedLock {
      * @throws RejectedException if the request can never be granted, for example because the name is in use with
      *     another capacity; nothing is held
      * @throws UnavailableException if no server could be reached; nothing is held
-     * @throws IndeterminateException if no answer came. If the lock was granted, that grant ends by itself
+     * @throws IndeterminateException if no response came. If the lock was granted, that grant ends by itself
      */
     Lease acquire() throws InterruptedException;
 
     /**
-     * Waits for the lock, but not longer than a time limit.
+     * Waits for the lock, but not longer than a timeout.
      *
      * <p><b>Blocks</b> until the lock is granted or the limit has passed. With a limit of zero, it asks once and does
      * not wait in the queue.

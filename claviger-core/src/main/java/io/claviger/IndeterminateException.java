@@ -3,7 +3,7 @@ package io.claviger;
 import io.claviger.kv.KeyValueStore;
 
 /**
- * No answer came, so the operation may or may not have taken effect. A lock that was granted without an answer ends
+ * No response came, so the operation may or may not have taken effect. A lock that was granted without a response ends
  * with the client's session or with its lease. A record that was written to a {@link KeyValueStore} stays.
  */
 public final class IndeterminateException extends ClavigerException {

@@ -49,7 +49,7 @@ public interface Lease extends AutoCloseable {
     /**
      * Returns how long the holder may still act, as a conservative estimate. This time ends before another client can
      * get the permits (SPEC S7). It depends on the lease and on the client's session: the earlier end counts. If
-     * neither has a time limit, the result is {@link Long#MAX_VALUE} nanoseconds; an example is a grant without a lease
+     * neither has a timeout, the result is {@link Long#MAX_VALUE} nanoseconds; an example is a grant without a lease
      * in {@code local:}. After the end of the lease, the result is zero.
      */
     Duration validity();
@@ -77,11 +77,11 @@ public interface Lease extends AutoCloseable {
     /**
      * Restarts the lease from now. If the grant has no lease, this only checks that it is still held.
      *
-     * <p><b>Blocks</b> until the answer arrives.
+     * <p><b>Blocks</b> until the response arrives.
      *
      * @throws LeaseLostException if the grant was lost before; nothing was renewed
      * @throws IllegalStateException if the grant was released before; nothing was renewed
-     * @throws IndeterminateException if no answer came; the lease may have been renewed
+     * @throws IndeterminateException if no response came; the lease may have been renewed
      */
     void renew();
 
@@ -91,8 +91,8 @@ public interface Lease extends AutoCloseable {
     /**
      * Restarts the lease from now with another length, which later renewals keep.
      *
-     * <p><b>Blocks</b> until the answer arrives. <b>Effect.</b> A longer {@link #validity()} counts only when the
-     * renewal is confirmed. A shorter one counts at once, because the renewal may take effect even if its answer is
+     * <p><b>Blocks</b> until the response arrives. <b>Effect.</b> A longer {@link #validity()} counts only when the
+     * renewal is confirmed. A shorter one counts at once, because the renewal may take effect even if its response is
      * lost.
      *
      * <p>The default implementation throws {@link UnsupportedOperationException}.
@@ -128,11 +128,11 @@ public interface Lease extends AutoCloseable {
      * Releases the permits. They are free at once, or when the minimum time from {@link LockOptions#atLeast} has
      * passed.
      *
-     * <p><b>Blocks</b> until the answer arrives. A second call has no effect.
+     * <p><b>Blocks</b> until the response arrives. A second call has no effect.
      *
      * @throws LeaseLostException if the grant was lost before the call. Other clients may have held the lock since, so
      *     check the work that was done under it
-     * @throws IndeterminateException if no answer came. If the grant was not released, it ends by itself
+     * @throws IndeterminateException if no response came. If the grant was not released, it ends by itself
      */
     void release();
 
@@ -157,7 +157,7 @@ public interface Lease extends AutoCloseable {
      * @return the text, which is a secret: any process that knows it can take over the lock
      * @throws LeaseLostException if the lease was lost before; nothing was handed off
      * @throws IllegalStateException if the lease was released before; nothing was handed off
-     * @throws IndeterminateException if no answer came; the grant may be parked. This object no longer holds it, and it
+     * @throws IndeterminateException if no response came; the grant may be parked. This object no longer holds it, and it
      *     ends by itself
      * @throws UnsupportedOperationException if the backend lacks {@link Capability#HAND_OFF}
      */

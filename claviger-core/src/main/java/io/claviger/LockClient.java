@@ -99,14 +99,14 @@ public interface LockClient extends AutoCloseable {
     /**
      * Takes over a lease that another client has handed off, perhaps in another process.
      *
-     * <p><b>Blocks</b> until the answer arrives. <b>Effect.</b> The adopted lease has a new key and a greater token.
+     * <p><b>Blocks</b> until the response arrives. <b>Effect.</b> The adopted lease has a new key and a greater token.
      * Only the first client that adopts a lease gets it.
      *
      * @param text the text that {@link Lease#handOff()} returned
      * @throws IllegalArgumentException if the text is not from a hand-off or is incomplete; nothing was adopted
      * @throws RejectedException if another client has adopted the lease, or if it has expired; nothing was adopted
      * @throws UnavailableException if no server could be reached; nothing was adopted
-     * @throws IndeterminateException if no answer came. If the lease was adopted, it ends by itself
+     * @throws IndeterminateException if no response came. If the lease was adopted, it ends by itself
      * @throws UnsupportedOperationException if the backend lacks {@link Capability#HAND_OFF}
      */
     Lease adopt(String text);
@@ -169,7 +169,7 @@ public interface LockClient extends AutoCloseable {
     }
 
     /**
-     * Like {@link #tryRunLocked(DistributedLock, LockedTask)}, but waits for the lock until a time limit has passed.
+     * Like {@link #tryRunLocked(DistributedLock, LockedTask)}, but waits for the lock until a timeout has passed.
      *
      * @param wait the limit, not negative
      * @throws InterruptedException if the thread was interrupted while it waited for the lock; the task did not run
@@ -181,9 +181,9 @@ public interface LockClient extends AutoCloseable {
 
     /**
      * Returns the current holders of a name: its grants, the oldest first. The result has at most the 1,000 oldest
-     * grants. It has fewer if long labels and actors would make the server's answer longer than 2 MiB.
+     * grants. It has fewer if long labels and actors would make the server's response longer than 2 MiB.
      *
-     * <p><b>Blocks</b> until the answer arrives. <b>Order.</b> The result includes every change that was confirmed
+     * <p><b>Blocks</b> until the response arrives. <b>Order.</b> The result includes every change that was confirmed
      * before the call. The holders may have changed by the time it arrives, so storage should check the holder's token.
      *
      * @return the holders; empty if the name is free. On DynamoDB, a grant that still lacks its token is not listed

@@ -28,7 +28,7 @@ public interface LockListener {
         /** The lock was granted. */
         default void granted(Lease lease) {}
 
-        /** The lock was not free, or it did not become free within the time limit. */
+        /** The lock was not free, or it did not become free within the timeout. */
         default void notGranted() {}
 
         /**

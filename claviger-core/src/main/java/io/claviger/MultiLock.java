@@ -91,7 +91,7 @@ public final class MultiLock {
     }
 
     /**
-     * Waits for all the locks, but not longer than one time limit for all of them together.
+     * Waits for all the locks, but not longer than one timeout for all of them together.
      *
      * @param wait the limit, not negative. With a limit of zero, each lock is requested once
      * @return the leases; empty if the limit passed before all the locks were held, and then nothing is held

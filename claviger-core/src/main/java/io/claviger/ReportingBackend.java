@@ -31,7 +31,7 @@ final class ReportingBackend implements LockBackend {
             Callbacks.runHere(() -> use.failed(refused));
             throw refused;
         }
-        // A future of the same class: a thread that waits for an answer of a server also reads it.
+        // A future of the same class: a thread that waits for a response of a server also reads it.
         CompletableFuture<Optional<Lease>> outcome = asked.newIncompleteFuture();
         asked.whenComplete((lease, failure) -> {
             if (failure != null) {

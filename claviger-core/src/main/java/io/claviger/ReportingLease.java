@@ -83,7 +83,7 @@ final class ReportingLease implements Lease {
     @Override
     public CompletableFuture<String> handOffAsync(Duration adoptable) {
         CompletableFuture<String> done = lease.handOffAsync(adoptable);
-        // The lease has ended by now, whatever the answer is and whatever the caller does with the future.
+        // The lease has ended by now, whatever the response is and whatever the caller does with the future.
         reportEnd();
         return done;
     }

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** An administrator's connection to a server. It sends requests and receives their answers without a session. Thread-safe. */
+/** An administrator's connection to a server. It sends requests and receives their responses without a session. Thread-safe. */
 final class AdminConnection implements Connector.Listener {
     /** The pause after the first round in which no server answered. It doubles with each round, up to the last pause. */
     private static final long FIRST_PAUSE_MILLIS = 10;
@@ -97,7 +97,7 @@ final class AdminConnection implements Connector.Listener {
     /**
      * Connects to a server.
      *
-     * @param limitNanos the timeout until the port accepts the connection; the first answer may take longer
+     * @param limitNanos the timeout until the port accepts the connection; the first response may take longer
      */
     static AdminConnection open(Connector connector, ServerAddress server, ClientSettings settings, long limitNanos)
             throws EndedException {
@@ -140,7 +140,7 @@ final class AdminConnection implements Connector.Listener {
     }
 
     /**
-     * Sends a request and waits for its answer.
+     * Sends a request and waits for its response.
      *
      * @param form makes the request for its number
      */

@@ -6,7 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The future of an answer. If a single thread of a client waits for it, or for a stage of it, this thread receives the answer itself. */
+/** The future of a response. If a single thread of a client waits for it, or for a stage of it, this thread receives the response itself. */
 final class AnswerFuture<T> extends CompletableFuture<T> implements CallerDriven {
     private final Connector connector;
 

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A daemon thread, shared by all clients of this JVM. It writes and reads for a client while several of the client's threads wait for
- * answers. It also reads while no thread waits. So clients learn of lost locks, late grants, and answers to heartbeats and asynchronous
+ * responses. It also reads while no thread waits. So clients learn of lost locks, late grants, and answers to heartbeats and asynchronous
  * calls.
  *
  * <p>Passing a connection from one thread to another costs a wake-up. So while a single calling thread reads, this thread does not touch the
  * connection. At first it checks every few milliseconds whether the caller still reads. A caller that has read for longer says so itself.
  */
 final class BackgroundThread {
-    /** How long an answer may stay unread after a calling thread has stopped reading. */
+    /** How long a response may stay unread after a calling thread has stopped reading. */
     private static final long LOOK_MILLIS = 5;
 
     static final long LOOK_NANOS = 1_000_000 * LOOK_MILLIS;

@@ -16,7 +16,7 @@ interface ClaimHandle {
     boolean isHeld();
 
     /**
-     * Called on a new connection. A waiting request is sent again, because the notice of its grant may have been lost with the old
+     * Called on a new connection. A waiting request is sent again, because the notification of its grant may have been lost with the old
      * connection.
      */
     default void askIfQueued() {}

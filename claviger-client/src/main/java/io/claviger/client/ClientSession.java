@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * requests again, in the same order and with the same numbers (S8). Waiting lock requests are sent again under their owner keys.
  *
  * <p><b>Time.</b> A heartbeat renews the session and its leases. Validity counts from the time at which the confirmed frame was sent, never
- * from the answer (S7). On a new connection, a confirmation counts only after the server has said which grants were lost meanwhile. If the
+ * from the response (S7). On a new connection, a confirmation counts only after the server has said which grants were lost meanwhile. If the
  * session's validity ends without a confirmation, the client gives up the session and opens another one, because its
  * holders have already been told that their locks are lost.
  *
@@ -362,7 +362,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
         heartbeats.start(base == null ? now() : base);
         flushIf(flush);
-        // Validity counts from the frame that opened the session. If the answer was slow, much of it has already
+        // Validity counts from the frame that opened the session. If the response was slow, much of it has already
         // passed.
         heartbeat();
         reconnection.succeeded();

@@ -69,7 +69,7 @@ final class ClientTls {
         return keys.getKeyManagers();
     }
 
-    /** Returns null if no CA is set. Then the client trusts the authorities that this Java installation trusts. */
+    /** Returns null if no CA is set. Then the client trusts the CAs that this Java installation trusts. */
     private static TrustManager @Nullable [] trusted(Optional<Path> ca)
             throws BadSecurityFileException, GeneralSecurityException, IOException {
         if (ca.isEmpty()) {

@@ -1,11 +1,11 @@
 package io.claviger.client;
 
 import io.claviger.ClavigerException;
-import io.claviger.UnavailableException;
 import io.claviger.RejectedException;
-import io.claviger.internal.ConnectFailure;
 import io.claviger.ServerAddress;
+import io.claviger.UnavailableException;
 import io.claviger.engine.ByteReader;
+import io.claviger.internal.ConnectFailure;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,12 +25,12 @@ interface Connector extends AutoCloseable {
     boolean isOnLoop();
 
     /**
-     * Waits until the future is done, the time limit has passed, or this thread is interrupted. It may return earlier. Meanwhile this thread
+     * Waits until the future is done, the timeout has passed, or this thread is interrupted. It may return earlier. Meanwhile this thread
      * may receive answers for the client.
      */
     default void await(CompletableFuture<?> future, long limitNanos) {}
 
-    /** Lets a thread other than the callers receive the next answers. */
+    /** Lets a thread other than the callers receive the next responses. */
     default void readInBackground() {}
 
     /** Starts to connect to a server. Called on the loop. The listener is never called before this method returns. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes how long a grant is certainly held: until its lease or its session ends, whichever comes first. Thread-safe.
  *
- * <p>While the answer to a renewal with another length is missing, the lease may have either length. The shorter one counts.
+ * <p>While the response to a renewal with another length is missing, the lease may have either length. The shorter one counts.
  */
 final class LeaseTime {
     /**
@@ -66,7 +66,7 @@ final class LeaseTime {
         confirmed = new Length(sent, confirmed.nanos());
     }
 
-    /** Notes that a renewal with another length is being sent. It may take effect even if its answer is lost. */
+    /** Notes that a renewal with another length is being sent. It may take effect even if its response is lost. */
     synchronized void renewing(long nanos) {
         Length next = new Length(SendTime.now(time), nanos);
         if (!ended) {

@@ -13,13 +13,13 @@ final class PendingRequest {
     /** Receives the outcome of a request, once, on the session's loop and outside every lock. */
     interface Answer {
         /**
-         * Receives the server's answer.
+         * Receives the server's response.
          *
          * @param sent when the request was first sent. The server applied it later than that.
          */
         void answered(Response response, SendTime sent);
 
-        /** Called when no answer will come. */
+        /** Called when no response will come. */
         void failed(Failure failure);
     }
 
@@ -35,7 +35,7 @@ final class PendingRequest {
     }
 
     /**
-     * The reason why no answer comes.
+     * The reason why no response comes.
      *
      * @param sent whether the request was sent, so that the server may have applied it
      */

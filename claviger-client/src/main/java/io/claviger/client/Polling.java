@@ -4,8 +4,8 @@ package io.claviger.client;
  * Decides whether a caller polls the socket for a moment before it sleeps.
  *
  * <p>A server on the same host answers in about the time that a thread needs to sleep and wake up. So polling makes such
- * requests faster. It only wastes processor time if the server is far away, the lock is taken, or no core is free. So
- * after a poll without an answer, a growing number of waits go without polling.
+ * requests faster. It only wastes CPU time if the server is far away, the lock is taken, or no core is free. So
+ * after a poll without a response, a growing number of waits go without polling.
  *
  * <p>Used by one thread at a time.
  */
@@ -16,10 +16,10 @@ final class Polling {
     private static final int MIN_PAUSE_WAITS = 4;
     private static final int MAX_PAUSE_WAITS = 1_024;
 
-    /** A poll without an answer wastes far more time than one with an answer saves. So an answer shortens the pause only by 1/32. */
+    /** A poll without a response wastes far more time than one with a response saves. So a response shortens the pause only by 1/32. */
     private static final int SHRINK_PART = 32;
 
-    /** The length of the last pause. Each poll without an answer doubles it, and each with an answer shrinks it. */
+    /** The length of the last pause. Each poll without a response doubles it, and each with a response shrinks it. */
     private int pauseWaits;
 
     private int waitsUntilPoll;

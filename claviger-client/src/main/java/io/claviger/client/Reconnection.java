@@ -154,7 +154,7 @@ final class Reconnection {
             }
             limit = opened.isDone() ? attemptNanos : Math.min(attemptNanos, Math.max(1, leftNanos()));
             server = servers.get(attempts % servers.size());
-            // The last attempt may be too short for an answer. The message of the attempt before it is more helpful.
+            // The last attempt may be too short for a response. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();
             silence = cutShort ? trouble : new Ending(false, server + " does not answer");
             trouble = opened.isDone() ? trouble : silence;
@@ -169,7 +169,7 @@ final class Reconnection {
     }
 
     /**
-     * Gives up a connection that no server has accepted in time. A busy server gets more time for its answer, but not while a session is
+     * Gives up a connection that no server has accepted in time. A busy server gets more time for its response, but not while a session is
      * alive: then a new connection may still save the session.
      */
     private void overdue(int number, Ending silence, long waitedNanos) {

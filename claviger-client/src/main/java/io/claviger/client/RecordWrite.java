@@ -17,7 +17,7 @@ import java.util.function.Function;
 
 /**
  * A write of a record that is not answered yet. If it was never sent, it is sent in the next session. If it was sent and its session ended
- * without an answer, the server may have applied it. Another session cannot find out, so the write is not repeated (K4).
+ * without a response, the server may have applied it. Another session cannot find out, so the write is not repeated (K4).
  */
 final class RecordWrite<T> implements PendingRequest.CommandAnswer {
     private final Outbox outbox;
@@ -30,7 +30,7 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
     /**
      * Creates a write that is not sent yet.
      *
-     * @param reader reads an answer that is not a refusal
+     * @param reader reads a response that is not a refusal
      */
     RecordWrite(Outbox outbox, Command command, String key, Optional<WriteGuard> guard, Function<Event, T> reader) {
         this.outbox = outbox;

@@ -170,7 +170,7 @@ public final class RemoteAdmin implements AutoCloseable {
             Optional<Duration> left,
             int claims) {}
 
-    /** A protocol that the server speaks, such as {@code grpc}, with its address and the number of its connections. */
+    /** A listener of the server: its protocol, such as {@code grpc}, with its address and the number of its connections. */
     public record Front(String name, String address, int connections) {}
 
     /**
@@ -202,7 +202,7 @@ public final class RemoteAdmin implements AutoCloseable {
     /** A page of locks, in the order of their names, and whether more locks follow. */
     public record LockPage(List<Lock> locks, boolean more) {}
 
-    /** Timeout for an answer. */
+    /** Timeout for a response. */
     private static final long ANSWER_NANOS = 30_000_000_000L;
 
     /** A new node gets all data before it is a member. The server gives up after a minute. */
@@ -334,10 +334,10 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     /**
-     * Lets a node into the cluster: a new one, or one whose data directory is new. Returns when the node has all data.
+     * Adds a member to the cluster: a new node, or one whose data directory is new. Returns when the node has all data.
      *
      * @param address its address for the other nodes; empty if it has the address of the member with the same name
-     * @throws RejectedException if the node cannot be let in, with the reason
+     * @throws RejectedException if the node cannot be added, with the reason
      */
     public List<Node> letIn(String node, String address) {
         return askForNodes(number -> ManageNodes.add(number, node, address));
@@ -371,7 +371,7 @@ public final class RemoteAdmin implements AutoCloseable {
      *
      * @return how many grants were revoked; 0 if there were none
      * @throws UnavailableException if the server could not be asked; nothing was done
-     * @throws IndeterminateException if no answer came; the grants may have been revoked. Repeating the call is harmless
+     * @throws IndeterminateException if no response came; the grants may have been revoked. Repeating the call is harmless
      * @throws RejectedException if the key is not an owner key, or the server refuses; nothing was done
      */
     public int unlock(String name, Grants grants, Urgency urgency) {

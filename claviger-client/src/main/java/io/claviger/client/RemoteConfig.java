@@ -1,9 +1,9 @@
 package io.claviger.client;
 
-import io.claviger.internal.ClientLabel;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.engine.Limits;
+import io.claviger.internal.ClientLabel;
 import io.claviger.spi.Callbacks;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +27,7 @@ public final class RemoteConfig {
     /**
      * The PEM files of an encrypted connection.
      *
-     * @param ca the trusted certificate authorities; empty = those that this Java installation trusts
+     * @param ca the trusted CAs; empty = those that this Java installation trusts
      * @param certificate the client's certificate; empty = the client sends none
      * @param key the private key of the certificate, present if the certificate is
      */
@@ -259,7 +259,7 @@ public final class RemoteConfig {
 
         /**
          * Sets the timeout for connecting to a server. A server that has accepted the connection may take three times as long for its first
-         * answer.
+         * response.
          *
          * @throws IllegalArgumentException if the timeout is not positive, or longer than a day
          */
@@ -298,7 +298,7 @@ public final class RemoteConfig {
 
         /**
          * Sets whether {@link RemoteConfig#connect} returns at once, without a server. The client then connects in the background, without
-         * a time limit. A call that needs the server waits for the connection, at most for the connect timeout.
+         * a timeout. A call that needs the server waits for the connection, at most for the connect timeout.
          */
         public Builder lazy(boolean connectLater) {
             this.lazy = connectLater;

@@ -161,7 +161,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
 
     /**
      * Tells the server that this client does not hold the grant any more. The server may have renewed it by a heartbeat
-     * whose answer was lost.
+     * whose response was lost.
      */
     private void releaseUnasked() {
         outbox.submit(new Command.Release(Origin.NONE, key), PendingRequest.IGNORED);
@@ -180,8 +180,8 @@ final class RemoteGrant implements Grant, ClaimHandle {
     /**
      * Sends a command for this grant.
      *
-     * @param what what the command does to the lease, for the message of a missing answer
-     * @param result makes the result from the answer and the time at which the command was sent
+     * @param what what the command does to the lease, for the message of a missing response
+     * @param result makes the result from the response and the time at which the command was sent
      */
     private <T> CompletableFuture<T> submit(String what, Command command, BiFunction<Event, SendTime, T> result) {
         CompletableFuture<T> done = new CompletableFuture<>();

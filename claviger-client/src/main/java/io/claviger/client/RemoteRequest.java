@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class RemoteRequest implements ClaimHandle {
     /**
-     * After the wait limit, how long the server may take to confirm the withdrawal. Then the caller gets an {@link IndeterminateException}.
+     * After the timeout, how long the server may take to confirm the withdrawal. Then the caller gets an {@link IndeterminateException}.
      */
     private static final long WITHDRAWAL_NANOS = 1_000_000_000L;
 
     private enum State {
         WAITING,
         GRANTED,
-        /** Withdrawn, refused, or not granted within the wait limit. */
+        /** Withdrawn, refused, or not granted within the timeout. */
         ENDED
     }
 
@@ -53,10 +53,10 @@ final class RemoteRequest implements ClaimHandle {
     private @Nullable PendingRequest ask;
     private boolean queued;
 
-    /** Whether the wait limit has passed. */
+    /** Whether the timeout has passed. */
     private boolean tooLate;
 
-    /** Whether the server has not answered the withdrawal yet. Until then, notices of earlier grants are ignored. */
+    /** Whether the server has not answered the withdrawal yet. Until then, notifications of earlier grants are ignored. */
     private boolean withdrawing;
 
     /** The token of the grant; 0 = not granted yet. */
@@ -109,7 +109,7 @@ final class RemoteRequest implements ClaimHandle {
     }
 
     private void begin(Runnable first) {
-        // Registered before the request is sent, because the notice of a grant may arrive before the answer.
+        // Registered before the request is sent, because the notification of a grant may arrive before the response.
         context.claims().remember(key, this);
         leaseTime.begin();
         if (context.claims().isClosed()) {
@@ -127,13 +127,13 @@ final class RemoteRequest implements ClaimHandle {
         PendingRequest fresh;
         synchronized (this) {
             fresh = new PendingRequest(command, new AskedFor(key, queued), outbox.now());
-            // Set before the request is sent, because its answer may arrive before the call returns.
+            // Set before the request is sent, because its response may arrive before the call returns.
             ask = fresh;
         }
         outbox.submit(fresh);
     }
 
-    /** Receives the answer to a request that was sent under a certain key. */
+    /** Receives the response to a request that was sent under a certain key. */
     private final class AskedFor implements PendingRequest.CommandAnswer {
         private final OwnerKey asked;
 
@@ -150,7 +150,7 @@ final class RemoteRequest implements ClaimHandle {
             if (isExpected(asked, event)) {
                 RemoteRequest.this.answered(event, again ? null : sent);
             } else if (event instanceof Event.Queued || event instanceof Event.Granted) {
-                // The request ended before this answer arrived. Its claim must not stay at the server (L5, S9).
+                // The request ended before this response arrived. Its claim must not stay at the server (L5, S9).
                 withdraw(asked, () -> {});
             }
         }
@@ -176,7 +176,7 @@ final class RemoteRequest implements ClaimHandle {
     }
 
     /**
-     * Sends the request again under a new key, after the claim under the old key has ended. If the wait limit has passed, the request ends
+     * Sends the request again under a new key, after the claim under the old key has ended. If the timeout has passed, the request ends
      * instead, because its withdrawal names the old key.
      */
     private void askAnew() {
@@ -227,7 +227,7 @@ final class RemoteRequest implements ClaimHandle {
         }
     }
 
-    /** Handles the answer that the grant, or the handed-off grant, does not exist any more. */
+    /** Handles the response that the grant, or the handed-off grant, does not exist any more. */
     private void notHeld() {
         if (isAdoption()) {
             fail(new RejectedException("the handed-off lease on '" + request.name()
@@ -270,7 +270,7 @@ final class RemoteRequest implements ClaimHandle {
                     if (leaseTime.leftNanos() > 0) {
                         hold();
                     } else {
-                        // This process was suspended before it could handle the answer.
+                        // This process was suspended before it could handle the response.
                         renewFirst();
                     }
                 } else {
@@ -403,7 +403,7 @@ final class RemoteRequest implements ClaimHandle {
     }
 
     /**
-     * Returns whether an answer belongs to this waiting request, or to the grant that it became. The answer that the request waits may
+     * Returns whether a response belongs to this waiting request, or to the grant that it became. The response that the request waits may
      * come after the grant.
      */
     private synchronized boolean isExpected(OwnerKey asked, Event event) {

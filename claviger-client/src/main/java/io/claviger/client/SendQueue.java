@@ -35,7 +35,7 @@ final class SendQueue {
     private static final int MAX_FRAMES_UNDER_WAY = 2;
 
     /**
-     * If the last answer came within this time, only one frame is unanswered at once. So frames carry more requests, and none of them waits
+     * If the last response came within this time, only one frame is unanswered at once. So frames carry more requests, and none of them waits
      * longer than this. Locks that this client's threads wait for are an exception: their release should not wait at all.
      */
     private static final long FAST_ANSWER_NANOS = 200_000;
@@ -59,7 +59,7 @@ final class SendQueue {
     private final ArrayDeque<Request> unnumbered = new ArrayDeque<>();
     private final Unanswered unanswered = new Unanswered();
 
-    /** The times at which the newest frames were sent, by their numbers. The server's answers refer to these frames. */
+    /** The times at which the newest frames were sent, by their numbers. The server's responses refer to these frames. */
     private final TreeMap<Long, SendTime> times = new TreeMap<>();
 
     private final ByteWriter out = new ByteWriter();
@@ -164,7 +164,7 @@ final class SendQueue {
             ClientFrame.write(request, out);
         }
         if (applies) {
-            // The server never names a frame that only asks questions.
+            // The server never names a frame that only has queries.
             times.put(frame, now);
         }
         if (unanswered.nextNumber() - 1 > newest) {
@@ -181,7 +181,7 @@ final class SendQueue {
         PendingRequest again = resend.poll();
         if (again != null) {
             // A request of a refused connection counts as not sent. So its validity counts from now, not from the
-            // answer (S7).
+            // response (S7).
             again.sent = again.sent == null ? now : again.sent;
             return again.request();
         }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects over sockets, without a thread of its own for each client.
  *
- * <p><b>One caller.</b> Waking threads would take most of the time of a request. So while one thread at a time waits for answers, it writes
+ * <p><b>One caller.</b> Waking threads would take most of the time of a request. So while one thread at a time waits for responses, it writes
  * and reads the socket itself.
  *
  * <p><b>Several callers.</b> If several threads wait at once, the {@link BackgroundThread} writes and reads for all of them. Then one frame

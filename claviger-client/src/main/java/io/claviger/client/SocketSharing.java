@@ -10,7 +10,7 @@ final class SocketSharing {
     /** After this many waits without another thread that waits too, callers use the socket themselves again. */
     static final int WAITS_ALONE = 64;
 
-    /** How many threads wait for an answer now. */
+    /** How many threads wait for a response now. */
     private final AtomicInteger waiting = new AtomicInteger();
 
     /** How many waits have begun without another one at the same time, since the background thread was last needed. */

@@ -96,7 +96,7 @@ final class TlsTransport implements Transport {
         return channel.read(received);
     }
 
-    /** Decrypts one TLS record. Also runs the handshake tasks and sends the answers that it requires. */
+    /** Decrypts one TLS record. Also runs the handshake tasks and sends the responses that it requires. */
     private Status decrypt() throws IOException {
         received.flip();
         decrypted.clear();

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A ring buffer of the commands that were sent and are not answered, by their numbers. Guarded by its owner. */
 final class Unanswered {
-    /** Half the number of answers that the server keeps. The other half is room for commands on their way. */
+    /** Half the number of responses that the server keeps. The other half is room for commands on their way. */
     static final int MAX = 8_192;
 
     private static final int INITIAL_SLOTS = 16;

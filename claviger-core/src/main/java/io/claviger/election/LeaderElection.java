@@ -121,7 +121,7 @@ public final class LeaderElection {
     }
 
     /**
-     * Campaigns, but not longer than a time limit.
+     * Campaigns, but not longer than a timeout.
      *
      * <p><b>Blocks</b> until this candidate is elected or the limit has passed. With a limit of zero, it asks once.
      *
@@ -154,10 +154,10 @@ public final class LeaderElection {
     }
 
     /**
-     * Returns the current leader. Another candidate may lead by the time the answer arrives, so storage should check
+     * Returns the current leader. Another candidate may lead by the time the response arrives, so storage should check
      * the leader's token.
      *
-     * <p><b>Blocks</b> until the answer arrives.
+     * <p><b>Blocks</b> until the response arrives.
      *
      * @return the leader; empty if there is none
      * @throws RejectedException if the client is closed

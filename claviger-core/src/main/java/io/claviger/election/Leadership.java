@@ -65,7 +65,7 @@ public final class Leadership implements AutoCloseable {
     /**
      * Gives up the leadership. If other candidates campaign, the next one is elected at once.
      *
-     * <p><b>Blocks</b> until the answer arrives. A second call has no effect.
+     * <p><b>Blocks</b> until the response arrives. A second call has no effect.
      *
      * @throws LeaseLostException if the leadership was lost before the call; another candidate may have led since
      */

@@ -15,7 +15,7 @@ class Claim extends Timed {
     private static final int ACTOR_BIT = 1 << 29;
 
     /**
-     * The greatest number of seconds that fits beside the marks: 17 years of machine time. Later times are stored as
+     * The greatest number of seconds that fits beside the marks: 17 years of engine time. Later times are stored as
      * this number.
      */
     static final int MAX_SECONDS = ACTOR_BIT - 1;
@@ -34,11 +34,11 @@ class Claim extends Timed {
     /** The length of the lease; 0 if there is none. */
     long leaseNanos;
 
-    /** The machine time of the last renewal of this grant alone, without the renewals of its session. */
+    /** The engine time of the last renewal of this grant alone, without the renewals of its session. */
     long renewedNanos;
 
     /**
-     * The machine time in whole seconds at which the claim began to wait or to hold. The three highest bits are marks.
+     * The engine time in whole seconds at which the claim began to wait or to hold. The three highest bits are marks.
      */
     private int sinceSecondsAndMarks;
 
@@ -66,7 +66,7 @@ class Claim extends Timed {
     }
 
     /**
-     * Returns the machine time until which the permits stay taken, even if the grant ends earlier; 0 if there is none.
+     * Returns the engine time until which the permits stay taken, even if the grant ends earlier; 0 if there is none.
      */
     long takenUntilNanos() {
         return 0;
@@ -131,7 +131,7 @@ class Claim extends Timed {
         return sinceSecondsAndMarks & MAX_SECONDS;
     }
 
-    /** Stores the machine time at which the claim begins to wait or to hold. */
+    /** Stores the engine time at which the claim begins to wait or to hold. */
     void begin(long nowNanos) {
         int seconds = (int) Math.min(nowNanos / NANOS_PER_SECOND, MAX_SECONDS);
         sinceSecondsAndMarks = (sinceSecondsAndMarks & ~MAX_SECONDS) | seconds;

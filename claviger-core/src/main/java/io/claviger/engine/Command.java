@@ -3,7 +3,7 @@ package io.claviger.engine;
 import java.util.Optional;
 
 /**
- * A command for the lock machine, which applies it as one step. The set of commands is closed, and each command applies
+ * A command for the engine, which applies it as one step. The set of commands is closed, and each command applies
  * itself.
  *
  * <p>Three subtypes determine the sender of a command: a client, an administrator, or only the server itself.
@@ -25,7 +25,7 @@ public sealed interface Command {
     }
 
     /**
-     * Applies this command and returns the reply. Notices are added to the step. Only the machine can create a step, so
+     * Applies this command and returns the reply. Notifications are added to the step. Only the engine can create a step, so
      * callers must use {@link LockMachine#apply} instead.
      */
     Event.Reply applyTo(Step step);
@@ -55,12 +55,12 @@ public sealed interface Command {
     }
 
     /**
-     * Attaches a client to its session again. From now on, only commands with the new attachment number have an effect
+     * Attaches a client to its session again. From now on, only commands with the new connection epoch have an effect
      * (S4). This also renews the session, like {@link RenewSession}.
      *
      * @param session the id of the session
      * @param secret the secret of the session
-     * @param attachment the new attachment number, chosen by the client. It is greater than all earlier ones; the first
+     * @param attachment the new connection epoch, chosen by the client. It is greater than all earlier ones; the first
      *     is 1. A retry has the same number
      */
     record AttachSession(long session, OwnerKey secret, int attachment) implements NodeCommand {
@@ -185,7 +185,7 @@ public sealed interface Command {
 
     /**
      * Releases a grant. Any live session with the key may do this. If it is not the holder's session, the holder's
-     * session gets a notice.
+     * session gets a notification.
      *
      * @param key the key of the grant
      * @param unused whether no work was done under the grant, so that its minimum time does not count. This also ends a

@@ -3,7 +3,7 @@ package io.claviger.engine;
 import java.util.List;
 
 /**
- * A result of a command. The first event of a step is the reply to the command ({@link Reply}). The others are notices
+ * A result of a command. The first event of a step is the reply to the command ({@link Reply}). The others are notifications
  * for sessions ({@link Notice}), in the order in which they happened.
  */
 public sealed interface Event {
@@ -18,7 +18,7 @@ public sealed interface Event {
     sealed interface Notice extends Event {}
 
     /**
-     * The claim holds its permits. This is a reply if it was granted at once, and a notice if it waited.
+     * The claim holds its permits. This is a reply if it was granted at once, and a notification if it waited.
      *
      * @param token the fencing token, which is greater than that of every earlier grant
      * @param leaseNanos the length of the lease, which starts now; 0 for none
@@ -75,7 +75,7 @@ public sealed interface Event {
     /** The session is open. */
     record SessionOpened(long session) implements Reply {}
 
-    /** The session has a new attachment. Commands of older attachments no longer have an effect. */
+    /** The session has a new connection epoch. Commands of older connection epochs no longer have an effect. */
     record SessionAttached(long session, int attachment) implements Reply {}
 
     /** The client of the session is gone. The grants of the session stay. */
@@ -89,7 +89,7 @@ public sealed interface Event {
 
     /**
      * The session has ended, with all its grants and waiters. This is the reply to a command that ends the session, and
-     * otherwise a notice.
+     * otherwise a notification.
      */
     record SessionEnded(long session, EndReason reason) implements Reply, Notice {}
 

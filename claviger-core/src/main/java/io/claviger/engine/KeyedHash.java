@@ -6,7 +6,7 @@ package io.claviger.engine;
  * given inputs collide is at most their length divided by 2^61 (Carter and Wegman, "Universal classes of hash
  * functions", 1979).
  *
- * <p>The key is not part of the machine's state, because no visible result depends on the order of a hash table.
+ * <p>The key is not part of the engine's state, because no visible result depends on the order of a hash table.
  */
 final class KeyedHash {
     private static final long PRIME = (1L << 61) - 1;

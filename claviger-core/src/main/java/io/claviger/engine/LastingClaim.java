@@ -10,7 +10,7 @@ final class LastingClaim extends Claim {
     /** The label of the newest session that held the claim. The session may end while the permits are still taken. */
     final String label;
 
-    /** The machine time at which the minimum time ends; 0 before the grant. */
+    /** The engine time at which the minimum time ends; 0 before the grant. */
     long takenUntilNanos;
 
     LastingClaim(

@@ -2,7 +2,7 @@ package io.claviger.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** The limits of the data that the lock machine keeps. A command that would exceed a limit is rejected. */
+/** The limits of the data that the engine keeps. A command that would exceed a limit is rejected. */
 public final class Limits {
     /**
      * The maximum number of characters in a name. It is high because tcpnetlock has no limit, and its tools derive names
@@ -25,10 +25,10 @@ public final class Limits {
     /** The maximum number of waiters for a name. */
     public static final int MAX_WAITERS_PER_NAME = 100_000;
 
-    /** The maximum number of grants in the answer to a client that asks for the holders of a name. */
+    /** The maximum number of grants in the response to a client that asks for the holders of a name. */
     public static final int MAX_HOLDERS_TOLD = 1_000;
 
-    /** The maximum number of sessions in a machine. */
+    /** The maximum number of sessions in an engine. */
     public static final int MAX_SESSIONS = 1_000_000;
 
     /** The maximum number of grants and waiters in a session. */
@@ -49,11 +49,11 @@ public final class Limits {
     /** The maximum size of a record's value: 384 KiB. */
     public static final int MAX_VALUE_BYTES = 384 * 1024;
 
-    /** The maximum number of records in a machine. */
+    /** The maximum number of records in an engine. */
     public static final int MAX_RECORDS = 1_000_000;
 
     /**
-     * The maximum size of all records in a machine: 256 MiB. Each record counts with its key and
+     * The maximum size of all records in an engine: 256 MiB. Each record counts with its key and
      * {@link #RECORD_OVERHEAD_BYTES}.
      */
     public static final long MAX_RECORD_BYTES = 256L * 1024 * 1024;

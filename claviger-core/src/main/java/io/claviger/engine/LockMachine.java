@@ -8,7 +8,7 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 
 /**
- * The lock machine: a pure step function over the state of all locks and sessions. Two machines that apply the same
+ * The engine: a pure step function over the state of all locks and sessions. Two engines that apply the same
  * commands with the same indices and times have the same state and return the same events. Their hash seeds make no
  * difference. The in-process backend and every server use this class.
  *
@@ -33,8 +33,8 @@ import java.util.function.Consumer;
  */
 public final class LockMachine {
     /**
-     * The format level of commands, events and snapshots. Every change in the results or the stored data of
-     * {@link #apply} needs a new level, even a bug fix. Otherwise a log from an older version would change its meaning.
+     * The format version of commands, events and snapshots. Every change in the results or the stored data of
+     * {@link #apply} needs a new version, even a bug fix. Otherwise a log from an older version would change its meaning.
      */
     public static final int LEVEL = 1;
 
@@ -72,14 +72,14 @@ public final class LockMachine {
      * Applies one command.
      *
      * <p><b>Order.</b> First, every session, grant and record that has expired ends. Then the command is applied. The
-     * first event is the reply to the command, an {@link Event.Reply}. The others are notices, in the order in which
+     * first event is the reply to the command, an {@link Event.Reply}. The others are notifications, in the order in which
      * they happened. Everything that the command ends is removed before anything is granted.
      *
-     * <p><b>Time.</b> {@code nowNanos} is machine time, never a wall clock. It is the sum of the monotonic time that
+     * <p><b>Time.</b> {@code nowNanos} is engine time, never a wall clock. It is the sum of the monotonic time that
      * has elapsed on all successive leaders. If a value is smaller than an earlier one, no time has passed.
      *
      * @param index the number of the command, above {@link #lastIndex()} and below 2^53
-     * @param nowNanos the machine time
+     * @param nowNanos the engine time
      * @param command the command
      * @return at least one event; the list is unmodifiable
      * @throws IllegalArgumentException if the index is out of order; nothing was done
@@ -91,7 +91,7 @@ public final class LockMachine {
         return new Step(state, index).run(command);
     }
 
-    /** Sets the observer of this machine. It replaces an earlier one. */
+    /** Sets the observer of this engine. It replaces an earlier one. */
     public void observe(EngineObserver observer) {
         state.observer = observer;
     }
@@ -106,13 +106,13 @@ public final class LockMachine {
         return state.lastToken;
     }
 
-    /** Returns the machine time of the newest command. */
+    /** Returns the engine time of the newest command. */
     public long nowNanos() {
         return state.nowNanos;
     }
 
     /**
-     * Returns a machine time before which nothing expires; {@link Long#MAX_VALUE} if nothing ever expires. The result
+     * Returns an engine time before which nothing expires; {@link Long#MAX_VALUE} if nothing ever expires. The result
      * may differ between machines with the same state, so use it only to set a timer.
      */
     public long nextTickNanos() {
@@ -132,7 +132,7 @@ public final class LockMachine {
     }
 
     /**
-     * Sets the machine time for the queries below, until the next command. Nothing else changes: an element that has
+     * Sets the engine time for the queries below, until the next command. Nothing else changes: an element that has
      * expired by then is still included, with no time left.
      */
     public void showAt(long nowNanos) {
@@ -285,7 +285,7 @@ public final class LockMachine {
     }
 
     /**
-     * Returns the whole state as bytes, with a format level and a checksum. The bytes do not depend on the hash seed.
+     * Returns the whole state as bytes, with a format version and a checksum. The bytes do not depend on the hash seed.
      */
     public byte[] snapshot() {
         ByteWriter out = new ByteWriter();
@@ -302,7 +302,7 @@ public final class LockMachine {
     }
 
     /**
-     * Creates a machine that continues from a snapshot.
+     * Creates an engine that continues from a snapshot.
      *
      * @throws CorruptDataException if the bytes were cut or changed, or have another format or a newer version
      */
@@ -310,13 +310,13 @@ public final class LockMachine {
         return restore(ByteBuffer.wrap(snapshot), hashSeed);
     }
 
-    /** Creates a machine that continues from the snapshot between the position and the limit of a buffer. */
+    /** Creates an engine that continues from the snapshot between the position and the limit of a buffer. */
     public static LockMachine restore(ByteBuffer snapshot, long hashSeed) {
         return new LockMachine(SnapshotReader.read(snapshot, hashSeed));
     }
 
     /**
-     * Creates a machine with the records of another one, but without its sessions and grants.
+     * Creates an engine with the records of another one, but without its sessions and grants.
      *
      * @param start the number from which indices and tokens count up, unless the other machine has reached a greater
      *     one

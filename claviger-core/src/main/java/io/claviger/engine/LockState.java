@@ -9,7 +9,7 @@ final class LockState {
     final String name;
     final int capacity;
 
-    /** The number of permits in use, or {@link #FORGOTTEN} after the machine has removed the name. */
+    /** The number of permits in use, or {@link #FORGOTTEN} after the engine has removed the name. */
     int used;
 
     /** The holder with the oldest token. The others follow in a ring. */

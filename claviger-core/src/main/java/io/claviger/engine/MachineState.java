@@ -3,7 +3,7 @@ package io.claviger.engine;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The state of the lock machine, with the basic changes to claims and records. */
+/** The state of the engine, with the basic changes to claims and records. */
 final class MachineState {
     private static final int CLAIM_BYTES = 160;
     private static final int LOCK_BYTES = 120;
@@ -37,7 +37,7 @@ final class MachineState {
     long lastToken;
     long nowNanos;
 
-    /** The machine time for queries. It does not influence commands, and snapshots do not contain it. */
+    /** The engine time for queries. It does not influence commands, and snapshots do not contain it. */
     long shownNanos;
 
     /** The approximate memory of sessions, names, grants and waiters. Records are counted separately. */

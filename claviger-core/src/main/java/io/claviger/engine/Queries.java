@@ -9,7 +9,7 @@ import java.util.OptionalInt;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the state of the machine without changing it. */
+/** Reads the state of the engine without changing it. */
 final class Queries {
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 

@@ -8,7 +8,7 @@ final class RecordState extends Timed {
     final long endNanos;
 
     /**
-     * Creates a record that expires at the machine time {@code endNanos}; {@link Long#MAX_VALUE} if it never expires.
+     * Creates a record that expires at the engine time {@code endNanos}; {@link Long#MAX_VALUE} if it never expires.
      */
     RecordState(String key, Bytes value, long version, long endNanos) {
         this.key = key;

@@ -30,7 +30,7 @@ public enum Rejection {
     UNKNOWN_SESSION,
     /** A session with this id exists, or the id is 0. */
     SESSION_EXISTS,
-    /** The attachment number is not the current one of the session, so the command has no effect (S4). */
+    /** The connection epoch is not the current one of the session, so the command has no effect (S4). */
     STALE_ATTACHMENT,
     /** The secret does not belong to the session. */
     WRONG_SECRET,
@@ -58,16 +58,16 @@ public enum Rejection {
     VALUE_TOO_LONG,
     /**
      * There are {@link Limits#MAX_RECORDS} records, or their size would exceed {@link Limits#MAX_RECORD_BYTES} or a
-     * lower limit of this machine.
+     * lower limit of this engine.
      */
     TOO_MANY_RECORDS,
     /** The write has a guard, and the grant that it requires is not held or was revoked. */
     NOT_HOLDING,
-    /** The data of clients takes all the memory that the machine may use; see {@link Command.LimitMemory}. */
+    /** The data of clients takes all the memory that the engine may use; see {@link Command.LimitMemory}. */
     NO_MEMORY,
     /**
      * The server cannot store new data now, because its disk is full or too slow. Renewals and releases still work. The
-     * machine itself never returns this reason.
+     * engine itself never returns this reason.
      */
     NO_STORAGE
 }

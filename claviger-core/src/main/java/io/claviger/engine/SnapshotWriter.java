@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * Writes the state of a machine as bytes. First come a magic number, the format level and the counters. The sessions
+ * Writes the state of an engine as bytes. First come a magic number, the format version and the counters. The sessions
  * follow, ordered by id, each with its replies and its claims in the order of their ring. Then come the grants without
  * a session, and the records, ordered by key. Locks are not written, because the claims contain all their data. A
  * CRC-32C of everything is at the end.

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies one command to the state of the machine. Everything that the command ends is removed before anything is
+ * Applies one command to the state of the engine. Everything that the command ends is removed before anything is
  * granted. A claim that ends in a step is therefore never granted in the same step (S5, S9).
  */
 final class Step {
@@ -39,7 +39,7 @@ final class Step {
         this.index = index;
     }
 
-    /** Applies the command and grants the permits that became free. Returns the reply, followed by the notices. */
+    /** Applies the command and grants the permits that became free. Returns the reply, followed by the notifications. */
     List<Event> run(Command command) {
         if (state.deadlines.nextNanos() <= state.nowNanos) {
             // Expiry comes first, so that a late renewal cannot revive a lease, and a new request can get its permits.

@@ -2,7 +2,7 @@ package io.claviger.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** The hash tables of the lock machine: locks, claims and sessions. */
+/** The hash tables of the engine: locks, claims and sessions. */
 final class Tables {
     private Tables() {}
 

@@ -8,7 +8,7 @@ abstract class Timed {
     int heapSlot = NOT_ARMED;
 
     /**
-     * Returns the machine time at which the element expires without a renewal; {@link Long#MAX_VALUE} if it never
+     * Returns the engine time at which the element expires without a renewal; {@link Long#MAX_VALUE} if it never
      * expires.
      */
     abstract long deadlineNanos();

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
  * another one (K2).
  *
  * <p><b>Failures.</b> The type of the exception says whether the write took effect. After a {@link RejectedException}
- * or an {@link UnavailableException} it did not, and after an {@link IndeterminateException} it may have. If an answer
+ * or an {@link UnavailableException} it did not, and after an {@link IndeterminateException} it may have. If a response
  * is lost, the client sends the write again, and the write still takes effect only once (K4). The write becomes
- * indeterminate only if the client's session ends before an answer arrives.
+ * indeterminate only if the client's session ends before a response arrives.
  *
  * <p>Thread-safe. The store can be used until its client is closed. Closing the client deletes no records, except in
  * {@code local:}, where the records end with the last client. Example:
@@ -62,7 +62,7 @@ public interface KeyValueStore {
      * Writes a record and replaces any earlier record with this key. The new record has only the time to live in the
      * options: the one of the earlier record is not kept.
      *
-     * <p><b>Blocks</b> until the answer arrives. <b>Effect.</b> The write takes effect once (SPEC K4).
+     * <p><b>Blocks</b> until the response arrives. <b>Effect.</b> The write takes effect once (SPEC K4).
      *
      * @param key 1 to {@link #MAX_KEY_LENGTH} characters of well-formed Unicode; some backends have a lower limit
      * @param value up to {@link #MAX_VALUE_BYTES} bytes; some backends have a lower limit
@@ -73,7 +73,7 @@ public interface KeyValueStore {
      * @throws RejectedException if the write was refused, for example because the client is closed or the store is
      *     full; nothing was written
      * @throws UnavailableException if no server could be reached; nothing was written
-     * @throws IndeterminateException if the client's session ended before an answer arrived; the record may have been
+     * @throws IndeterminateException if the client's session ended before a response arrived; the record may have been
      *     written
      */
     Entry put(String key, Value value, PutOptions options);
@@ -152,7 +152,7 @@ public interface KeyValueStore {
     /**
      * Reads a record.
      *
-     * <p><b>Blocks</b> until the answer arrives. <b>Order.</b> A consistent read sees every write that was confirmed to
+     * <p><b>Blocks</b> until the response arrives. <b>Order.</b> A consistent read sees every write that was confirmed to
      * any client before the call (SPEC K6).
      *
      * @return the record; empty if it does not exist or has expired

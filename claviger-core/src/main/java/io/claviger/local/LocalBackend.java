@@ -91,7 +91,7 @@ public final class LocalBackend implements LockBackend {
     @Override
     public CompletableFuture<Lease> adopt(String text) {
         HandOffText handOff = HandOffText.decode(text);
-        // The machine ignores these permits and this capacity: the adopted grant keeps its own.
+        // The engine ignores these permits and this capacity: the adopted grant keeps its own.
         LocalGrant grant = new LocalGrant(
                 this, newKey(), new AcquireRequest(handOff.name(), 1, 1, handOff.options(), Optional.empty()));
         leases.put(grant.ownerKey(), grant);
@@ -187,7 +187,7 @@ public final class LocalBackend implements LockBackend {
     }
 
     /**
-     * Runs an action and returns its result as a completed future. Within one process, there is no answer to wait for.
+     * Runs an action and returns its result as a completed future. Within one process, there is no response to wait for.
      */
     static <T> CompletableFuture<T> completed(Supplier<T> action) {
         try {

@@ -94,7 +94,7 @@ final class LocalGrant implements Grant {
         }
     }
 
-    /** Handles a grant that the machine made at {@code appliedNanos} or later. */
+    /** Handles a grant that the engine made at {@code appliedNanos} or later. */
     void granted(Event.Granted granted, long appliedNanos) {
         BackendLease held = new BackendLease(backend, this, request.name(), granted.token(), request.isExclusive());
         LossReason already;
@@ -119,7 +119,7 @@ final class LocalGrant implements Grant {
         }
     }
 
-    /** Handles the loss of the grant: the machine has taken it away, or the client was closed. */
+    /** Handles the loss of the grant: the engine has taken it away, or the client was closed. */
     void lose(LossReason reason) {
         BackendLease held;
         synchronized (this) {
@@ -155,7 +155,7 @@ final class LocalGrant implements Grant {
         }
     }
 
-    /** Handles the time limit of the wait. The outcome is empty only if the lock was not granted first (L5, S9). */
+    /** Handles the timeout of the wait. The outcome is empty only if the lock was not granted first (L5, S9). */
     private void limitPassed() {
         Event.Reply reply = backend.submit(new Command.Withdraw(backend.origin(), key));
         if (!(reply instanceof Event.Granted) && stopWaiting()) {
@@ -211,7 +211,7 @@ final class LocalGrant implements Grant {
         long length = newNanos == 0 ? leaseNanos : newNanos;
         long end = endNanos(backend.time().nanoTime(), length);
         if (end - validUntilNanos < 0) {
-            // The machine may end a shorter lease before this thread has handled the reply.
+            // The engine may end a shorter lease before this thread has handled the reply.
             validUntilNanos = end;
             watch();
         }
@@ -247,7 +247,7 @@ final class LocalGrant implements Grant {
 
     @Override
     public CompletableFuture<Boolean> release(boolean unused, Optional<LossReason> lost) {
-        // Also after a loss: the machine then need not wait until the lease has expired or a revocation is confirmed.
+        // Also after a loss: the engine then need not wait until the lease has expired or a revocation is confirmed.
         Event.Reply reply = backend.submit(new Command.Release(backend.origin(), key, unused));
         return CompletableFuture.completedFuture(reply instanceof Event.Released);
     }

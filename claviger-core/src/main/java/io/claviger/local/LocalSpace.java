@@ -15,19 +15,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock machine that the threads of one JVM share.
+ * An engine that the threads of one JVM share.
  *
- * <p>Commands are applied one at a time, under a lock. Their notices enter a queue under the same lock, which keeps
- * them in the machine's order. Only one thread at a time delivers the notices, without holding the lock, so an observer
- * may submit commands. The reply to a command is returned at once, and may overtake notices in the queue.
+ * <p>Commands are applied one at a time, under a lock. Their notifications enter a queue under the same lock, which keeps
+ * them in the engine's order. Only one thread at a time delivers the notifications, without holding the lock, so an observer
+ * may submit commands. The reply to a command is returned at once, and may overtake notifications in the queue.
  */
 public final class LocalSpace {
-    /** Receives the notices of a session. */
+    /** Receives the notifications of a session. */
     public interface Observer {
         /**
-         * Handles a notice.
+         * Handles a notification.
          *
-         * @param notice the notice
+         * @param notice the notification
          * @param appliedNanos the time on the space's clock when the command was applied. A grant counts from this
          *     time, not from the time of this call
          */
@@ -68,7 +68,7 @@ public final class LocalSpace {
         return time;
     }
 
-    /** Applies a command and returns its reply. Its notices have been delivered or will be delivered soon. */
+    /** Applies a command and returns its reply. Its notifications have been delivered or will be delivered soon. */
     public Event.Reply submit(Command command) {
         Event.Reply reply;
         order.lock();
@@ -88,7 +88,7 @@ public final class LocalSpace {
     }
 
     /**
-     * Registers the observer of a session. It gets the notices in order, from one thread at a time, and must not block.
+     * Registers the observer of a session. It gets the notifications in order, from one thread at a time, and must not block.
      */
     public void host(long session, Observer observer) {
         observers.put(session, observer);
@@ -100,8 +100,8 @@ public final class LocalSpace {
     }
 
     /**
-     * Runs a query on the machine, after everything that has expired has ended. The query must not keep a reference to
-     * the machine.
+     * Runs a query on the engine, after everything that has expired has ended. The query must not keep a reference to
+     * the engine.
      */
     public <T> T query(Function<LockMachine, T> question) {
         submit(new Command.Tick());
@@ -113,7 +113,7 @@ public final class LocalSpace {
         }
     }
 
-    /** Checks the machine's invariants; see {@link LockMachine#checkInvariants}. */
+    /** Checks the engine's invariants; see {@link LockMachine#checkInvariants}. */
     public void checkInvariants() {
         order.lock();
         try {
@@ -157,7 +157,7 @@ public final class LocalSpace {
     }
 
     /**
-     * Delivers the notices in the queue. If another thread is already delivering, it takes over the new notices, and
+     * Delivers the notifications in the queue. If another thread is already delivering, it takes over the new notifications, and
      * this call returns.
      */
     private void deliver() {
@@ -169,7 +169,7 @@ public final class LocalSpace {
             for (Delivery next = undelivered.poll(); next != null; next = undelivered.poll()) {
                 Observer observer = observers.get(next.notice().session());
                 if (observer != null) {
-                    // A failure of one observer must not keep the notices from the others (L1).
+                    // A failure of one observer must not keep the notifications from the others (L1).
                     Delivery delivery = next;
                     Callbacks.runHere(() -> observer.observe(delivery.notice(), delivery.appliedNanos()));
                 }

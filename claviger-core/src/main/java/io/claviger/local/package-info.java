@@ -1,5 +1,5 @@
 /**
- * Locks within one JVM, with the URI scheme {@code local:}. They use the same lock machine as every server.
+ * Locks within one JVM, with the URI scheme {@code local:}. They use the same engine as every server.
  *
  * <p>Internal; may change in any release.
  */

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param capacity the number of permits that the name has: 1 for a mutex, {@link Integer#MAX_VALUE} for a reader-writer
  *     lock
  * @param options how the lock is held
- * @param waitLimit the time limit of the wait: empty for none, zero to ask once without queueing
+ * @param waitLimit the timeout of the wait: empty for none, zero to ask once without queueing
  */
 public record AcquireRequest(
         String name, int permits, int capacity, LockOptions options, Optional<Duration> waitLimit) {
@@ -43,7 +43,7 @@ public record AcquireRequest(
         return options.lease().map(Duration::toNanos).orElse(0L);
     }
 
-    /** Returns this request as a command for a lock machine. */
+    /** Returns this request as a command for an engine. */
     public Command.Acquire toCommand(Origin origin, OwnerKey key) {
         return new Command.Acquire(
                 origin,
@@ -59,7 +59,7 @@ public record AcquireRequest(
     }
 
     /**
-     * Returns the command with which a lock machine adopts a lease after a hand-off, with the options of this request.
+     * Returns the command with which an engine adopts a lease after a hand-off, with the options of this request.
      */
     public Command.Adopt toAdoption(Origin origin, OwnerKey ticket, OwnerKey key) {
         return new Command.Adopt(

@@ -365,7 +365,7 @@ public final class BackendLease implements Lease {
                 : lostException();
     }
 
-    /** Returns the exception for a request without an answer. A loss that is known by now explains more. */
+    /** Returns the exception for a request without a response. A loss that is known by now explains more. */
     private synchronized Throwable unconfirmed(Throwable failure) {
         return state == State.LOST ? lostException() : Callbacks.cause(failure);
     }

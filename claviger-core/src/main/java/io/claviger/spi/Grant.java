@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * A grant at its backend: how it is renewed, released and handed off. {@link BackendLease} makes a {@link io.claviger.Lease}
  * of it. Thread-safe.
  *
- * <p>No method blocks. The futures may complete on a thread of the backend. If no answer came, they fail with an
+ * <p>No method blocks. The futures may complete on a thread of the backend. If no response came, they fail with an
  * {@link IndeterminateException}, or with a {@link LeaseLostException} if the client was closed.
  */
 public interface Grant {
@@ -45,7 +45,7 @@ public interface Grant {
      * Restarts the lease. The next renewal begins only after this one is answered.
      *
      * <p>A longer lease counts only when the backend has confirmed it. A shorter one counts from the sending, because
-     * it may take effect even if its answer is lost (S7). Then the grant calls {@link BackendLease#watch()}.
+     * it may take effect even if its response is lost (S7). Then the grant calls {@link BackendLease#watch()}.
      *
      * @param leaseNanos the new length of the lease; 0 to keep the current one
      * @return whether the grant was still held
@@ -76,12 +76,12 @@ public interface Grant {
      */
     void ended(boolean overdue);
 
-    /** Returns a future for an answer. A backend can return one whose waiting threads help to receive the answer. */
+    /** Returns a future for a response. A backend can return one whose waiting threads help to receive the response. */
     default <T> CompletableFuture<T> newFuture() {
         return new CompletableFuture<>();
     }
 
-    /** Returns whether this thread serves the backend, so that it must not wait for an answer. */
+    /** Returns whether this thread serves the backend, so that it must not wait for a response. */
     default boolean isOnLoop() {
         return false;
     }

@@ -41,7 +41,7 @@ public final class GrantFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Completes this future with the answer to the request.
+     * Completes this future with the response to the request.
      *
      * @return false if the user has given up; the grant must then be given back
      */

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The implementation of a lock client: its connection to a server, a table or a lock machine in this JVM. Thread-safe.
+ * The implementation of a lock client: its connection to a server, a table or an engine in this JVM. Thread-safe.
  */
 public interface LockBackend extends AutoCloseable {
 
@@ -27,7 +27,7 @@ public interface LockBackend extends AutoCloseable {
      * Requests permits of a name. Returns at once.
      *
      * <p><b>Effect.</b> The future completes with a lease, or fails with a {@link io.claviger.ClavigerException}. It is
-     * empty if the time limit of the wait has passed; then nothing stays behind (S9, L5). The future may complete on a
+     * empty if the timeout of the wait has passed; then nothing stays behind (S9, L5). The future may complete on a
      * thread of the backend, so dependent stages must not block.
      *
      * <p><b>Cancelling</b> the future withdraws the request. If the lock is granted at the same moment, it is released.

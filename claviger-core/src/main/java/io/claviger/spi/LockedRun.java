@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs one task under one lease, and interrupts the task if the lease is lost. */
 public final class LockedRun {
-    /** The time limit for the listeners of a lost lease: one of them may wait for this thread. */
+    /** The timeout for the listeners of a lost lease: one of them may wait for this thread. */
     private static final int LISTENERS_SECONDS = 1;
 
     private final Lease lease;

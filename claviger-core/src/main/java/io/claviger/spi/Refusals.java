@@ -1,15 +1,15 @@
 package io.claviger.spi;
 
-import io.claviger.internal.Reasons;
 import io.claviger.ClavigerException;
 import io.claviger.DeadlockException;
 import io.claviger.RejectedException;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.Reasons;
 import java.util.Locale;
 
-/** Translates the refusals of the lock machine into exceptions and messages. */
+/** Translates the refusals of the engine into exceptions and messages. */
 public final class Refusals {
     private Refusals() {}
 

@@ -4,7 +4,7 @@ package io.claviger.spi;
  * The time in which a holder may still act (S7). The server starts the lease when the request arrives. The holder counts
  * from the time of sending, and subtracts a margin. So it always stops before the server grants the lock to another.
  *
- * @param since the time at which the newest confirmed request was sent, never the time of its answer
+ * @param since the time at which the newest confirmed request was sent, never the time of its response
  * @param lengthNanos the length of the lease or session
  */
 public record Validity(SendTime since, long lengthNanos) {

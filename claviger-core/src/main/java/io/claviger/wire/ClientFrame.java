@@ -28,7 +28,7 @@ import java.util.List;
  * A message from a client to a server: a batch of requests.
  *
  * @param number the number of the frame: 1, 2, 3 … over all connections of a session
- * @param acknowledged the client has received every answer up to this sequence number
+ * @param acknowledged the client has received every response up to this sequence number
  * @param requests the requests, in order
  */
 public record ClientFrame(long number, long acknowledged, List<Request> requests) {
@@ -145,7 +145,7 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
      *
      * @param in the bytes of the frame
      * @param session the session of the connection. All commands of the frame are for this session
-     * @param attachment the attachment number of the connection
+     * @param attachment the connection epoch of the connection
      * @throws CorruptDataException if the bytes are not one complete frame with requests that a client may send
      */
     public static ClientFrame read(ByteReader in, long session, int attachment) {

@@ -33,7 +33,7 @@ public record HistoryEvent(
         RELEASED,
         /** A client lost a lock that it had not released. */
         LOST,
-        /** A grant has ended because an administrator took the lock back. */
+        /** A grant has ended because an administrator revoked it. */
         UNLOCKED,
         /** A client was refused. */
         REFUSED,

@@ -14,7 +14,7 @@ public final class Protocol {
     public static final int VERSION = 1;
 
     /**
-     * The level of commands and events that this program supports. A server sends its level in its first frame, and the
+     * The format version of commands and events that this program supports. A server sends its format version in its first frame, and the
      * client then sends no newer commands.
      */
     public static final int LEVEL = LockMachine.LEVEL;
@@ -42,7 +42,7 @@ public final class Protocol {
     /** The maximum number of keys in a {@link Request.Verify}. */
     public static final int MAX_VERIFIED_KEYS = 4_096;
 
-    /** The maximum number of locks, sessions, records or waiters in an answer. */
+    /** The maximum number of locks, sessions, records or waiters in a response. */
     public static final int MAX_PAGE = 1_000;
 
     private Protocol() {}

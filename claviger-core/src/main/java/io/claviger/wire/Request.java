@@ -10,7 +10,7 @@ import java.util.List;
  */
 public sealed interface Request {
 
-    /** Returns the number that the answer repeats; 0 if the request needs no answer with a number. */
+    /** Returns the number that the response repeats; 0 if the request needs no answer with a number. */
     default long sequence() {
         return 0;
     }
@@ -65,7 +65,7 @@ public sealed interface Request {
     }
 
     /**
-     * Sends a command for the lock machine.
+     * Sends a command for the engine.
      *
      * @param sequence the number of the command in its session. A retry has the same number. Commands that keep a
      *     session alive have 0
@@ -75,7 +75,7 @@ public sealed interface Request {
 
     /**
      * Asks which of these keys no longer hold a grant. A client sends this on a new connection, because it may have
-     * missed notices of losses.
+     * missed notifications of losses.
      */
     record Verify(List<OwnerKey> keys) implements Request {}
 
@@ -125,10 +125,10 @@ public sealed interface Request {
     record ReadStatus(long sequence) implements AdminQuestion {}
 
     /**
-     * Asks for the nodes of the cluster. If a node is named, the cluster first lets it in: as a new member, or in the
+     * Asks for the nodes of the cluster. If a node is named, the cluster first adds it: as a new member, or in the
      * place of the member with the same name. Answered by {@link Response.Nodes}.
      *
-     * @param node the name of the node to let in; empty if the members stay the same
+     * @param node the name of the node to add; empty if the members stay the same
      * @param address its address for the other nodes; empty if it is that of the member with the same name;
      *     {@value #REMOVE} to remove the node instead
      */

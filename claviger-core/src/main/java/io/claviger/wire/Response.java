@@ -7,10 +7,10 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionView;
 import java.util.List;
 
-/** A response from a server to a client: the answer to a request, or a notice about the client's session. */
+/** A response from a server to a client: the response to a request, or a notification about the client's session. */
 public sealed interface Response {
 
-    /** Returns the number of the request that this answers; 0 if the request had no number, or if this is a notice. */
+    /** Returns the number of the request that this answers; 0 if the request had no number, or if this is a notification. */
     default long sequence() {
         return 0;
     }
@@ -18,7 +18,7 @@ public sealed interface Response {
     /**
      * The session is open.
      *
-     * @param level the level of commands and events that the server supports; see {@link Protocol#LEVEL}
+     * @param level the format version of commands and events that the server supports; see {@link Protocol#LEVEL}
      * @param session the id of the session
      * @param secret the secret with which a later connection can continue the session
      */
@@ -35,14 +35,14 @@ public sealed interface Response {
      */
     record Closed(boolean refused, String reason) implements Response {}
 
-    /** An event of the lock machine: the reply to a command, or a notice. */
+    /** An event of the engine: the reply to a command, or a notification. */
     record Told(long sequence, Event event) implements Response {}
 
     /** The server has applied the newest renewal of the session, and all requests before it. */
     record HeartbeatApplied(long clientFrame) implements Response {}
 
     /**
-     * The answer to {@link Request.Verify}.
+     * The response to {@link Request.Verify}.
      *
      * @param asked the number of keys in the request
      * @param notHeld the keys that hold no grant, or a revoked one
@@ -76,7 +76,7 @@ public sealed interface Response {
      */
     record Sessions(long sequence, List<SessionView> sessions, boolean more) implements Response {}
 
-    /** The answer to {@link Request.ReadStatus}. */
+    /** The response to {@link Request.ReadStatus}. */
     record Status(long sequence, ServerState state) implements Response {}
 
     /**
@@ -110,7 +110,7 @@ public sealed interface Response {
     /**
      * The nodes of a cluster.
      *
-     * @param problem why the requested node was not let in, or why there are no nodes; empty if there is none
+     * @param problem why the requested node was not added, or why there are no nodes; empty if there is none
      */
     record Nodes(long sequence, List<Node> nodes, String problem) implements Response {}
 

@@ -2,7 +2,7 @@
  * The native protocol between clients and servers. Clients send frames of requests, and servers send frames of
  * responses.
  *
- * <p>Most requests and responses are commands and events of the lock machine ({@link io.claviger.engine.Command},
+ * <p>Most requests and responses are commands and events of the engine ({@link io.claviger.engine.Command},
  * {@link io.claviger.engine.Event}). This package adds the start and the end of a connection, and queries that change
  * nothing. Start reading at {@link io.claviger.wire.Request}. {@code docs/protocol.md} specifies the bytes.
  *

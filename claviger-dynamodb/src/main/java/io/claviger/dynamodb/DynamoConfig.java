@@ -37,7 +37,7 @@ public final class DynamoConfig {
     public static final double DEFAULT_REQUESTS_PER_SECOND = 10;
 
     /**
-     * The default time limit for finding region and credentials: 20 s. Finding the table may take twice as long. A JVM
+     * The default timeout for finding region and credentials: 20 s. Finding the table may take twice as long. A JVM
      * that has just started needs some of that time to load classes.
      */
     public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(20);
@@ -165,7 +165,7 @@ public final class DynamoConfig {
         return lease;
     }
 
-    /** Returns the time limit for finding region and credentials. Finding the table may take twice as long. */
+    /** Returns the timeout for finding region and credentials. Finding the table may take twice as long. */
     public Duration connectTimeout() {
         return connectTimeout;
     }
@@ -354,7 +354,7 @@ public final class DynamoConfig {
         }
 
         /**
-         * Sets the time limit for finding region and credentials: 20 s by default. Finding the table may take twice as
+         * Sets the timeout for finding region and credentials: 20 s by default. Finding the table may take twice as
          * long.
          *
          * @throws IllegalArgumentException if it is shorter than 100 ms or longer than 5 min
@@ -375,7 +375,7 @@ public final class DynamoConfig {
         }
 
         /**
-         * Uses an SDK client of the caller, with its region, credentials, endpoint and HTTP settings. Time limits and
+         * Uses an SDK client of the caller, with its region, credentials, endpoint and HTTP settings. Timeouts and
          * retries are still set for each call, as far as the SDK allows. {@link LockClient#close} does not close the
          * SDK client.
          */

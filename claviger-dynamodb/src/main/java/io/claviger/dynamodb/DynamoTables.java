@@ -46,7 +46,7 @@ public final class DynamoTables implements AutoCloseable {
                     + " table instead. To keep the records of the layout dynalock, restore the table and delete the items of its"
                     + " partition PARTITION/claviger-fence before any client uses it";
 
-    /** The answers of a table that is too new, or too busy with another change, for backups. */
+    /** The responses of a table that is too new, or too busy with another change, for backups. */
     private static final Set<String> RECOVERY_LATER =
             Set.of("ContinuousBackupsUnavailableException", "TableNotFoundException", "ResourceInUseException");
 

@@ -26,7 +26,7 @@ final class NetworkThreads {
     /**
      * Chooses the threads in turns, but skips the calling one. The SDK's {@code HttpOrHttp2ChannelPool} starts its first
      * connection before it listens for the result. If the connection failed at once on the same thread, for example
-     * because the host is unknown, the pool would miss the failure. The request would then wait until its time limit.
+     * because the host is unknown, the pool would miss the failure. The request would then wait until its timeout.
      */
     private static EventExecutorChooser anotherThanTheCaller(EventExecutor[] threads) {
         AtomicInteger turns = new AtomicInteger();

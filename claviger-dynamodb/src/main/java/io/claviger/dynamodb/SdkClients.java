@@ -53,7 +53,7 @@ record SdkClients(DynamoDbAsyncClient client, DefaultCredentialsProvider credent
      * @param endpoint empty = the endpoint from the environment, from the profile or of the region
      * @param attempts how many times a request is sent at most; with its default settings for DynamoDB, the SDK retries
      *     for up to a minute
-     * @param limit the time limit for region and credentials
+     * @param limit the timeout for region and credentials
      * @throws RejectedException if the region or the credentials are missing
      */
     static SdkClients open(Optional<String> region, Optional<URI> endpoint, int attempts, Duration limit) {
@@ -137,7 +137,7 @@ record SdkClients(DynamoDbAsyncClient client, DefaultCredentialsProvider credent
     }
 
     /**
-     * Runs a search with a time limit.
+     * Runs a search with a timeout.
      *
      * @param otherwise creates the message for a search without a result, from its failure
      */

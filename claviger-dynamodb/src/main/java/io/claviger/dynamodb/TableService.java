@@ -16,16 +16,16 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 
-/** Sends requests about tables to the service, and waits for each answer. */
+/** Sends requests about tables to the service, and waits for each response. */
 final class TableService {
-    /** The failure for an answer without the requested part. The SDK returns null in that case. */
+    /** The failure for a response without the requested part. The SDK returns null in that case. */
     private static final Outcome.Failed NO_DYNAMO =
             new Outcome.Failed(Outcome.Kind.HOPELESS, SdkFailures.noDynamo("its answer lacks what is asked for"));
 
     private final DynamoDbAsyncClient client;
     private final AwsRequestOverrideConfiguration limits;
 
-    /** @param limit the time limit of a request, including its retries */
+    /** @param limit the timeout of a request, including its retries */
     TableService(DynamoDbAsyncClient client, Duration limit) {
         this.client = client;
         this.limits = AwsRequestOverrideConfiguration.builder()
@@ -34,13 +34,13 @@ final class TableService {
                 .build();
     }
 
-    /** Returns the time limits that every request must have. */
+    /** Returns the timeouts that every request must have. */
     AwsRequestOverrideConfiguration limits() {
         return limits;
     }
 
     /**
-     * The answer to a request.
+     * The response to a request.
      *
      * @param value the requested value; empty = the request failed
      * @param code the service's error code, such as {@code ResourceInUseException}; may be empty
@@ -65,7 +65,7 @@ final class TableService {
          * Returns the value.
          *
          * @throws RejectedException if the service refused, and a retry would fail too: the request had no effect
-         * @throws UnavailableException if there was no usable answer: the request may have taken effect
+         * @throws UnavailableException if there was no usable response: the request may have taken effect
          */
         T orThrow() {
             return orThrow("");
@@ -79,7 +79,7 @@ final class TableService {
         }
     }
 
-    /** Sends a request about a table. <b>Blocks</b> until it is answered or the time limit is reached. */
+    /** Sends a request about a table. <b>Blocks</b> until it is answered or the timeout is reached. */
     <T> Answer<T> ask(String table, Function<DynamoDbAsyncClient, CompletableFuture<T>> question) {
         return ask(question, failed -> SdkFailures.failed(failed, table));
     }
@@ -115,7 +115,7 @@ final class TableService {
         return answer.isAbsent() ? Optional.empty() : Optional.of(answer.orThrow());
     }
 
-    /** Describes a table as {@link #describe} does, but returns a failure as an answer. */
+    /** Describes a table as {@link #describe} does, but returns a failure as a response. */
     Answer<TableDescription> look(String table) {
         return ask(
                 table,

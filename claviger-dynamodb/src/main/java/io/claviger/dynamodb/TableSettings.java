@@ -100,7 +100,7 @@ final class TableSettings {
         return "time to live by " + attribute + " could not be set on '" + name + "', so old items stay in it: ";
     }
 
-    /** Notes the answer to the request for point-in-time recovery. */
+    /** Notes the response to the request for point-in-time recovery. */
     void pointInTimeRecovery(TableService.Answer<?> answer) {
         note("point-in-time recovery", failure(answer).map(why -> withoutRecovery(name) + why));
     }

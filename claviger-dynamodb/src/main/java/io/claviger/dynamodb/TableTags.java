@@ -32,7 +32,7 @@ final class TableTags {
     /**
      * Reads all the tags of a table.
      *
-     * @throws io.claviger.UnavailableException if there was no usable answer
+     * @throws io.claviger.UnavailableException if there was no usable response
      */
     Sight read(String table, String arn) {
         Map<String, String> tags = new HashMap<>();

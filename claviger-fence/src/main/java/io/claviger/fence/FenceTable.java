@@ -163,7 +163,7 @@ final class FenceTable {
     }
 
     /**
-     * Asks through any connection whether a lock exists. The answer of PostgreSQL is exact. MariaDB and MySQL only say
+     * Asks through any connection whether a lock exists. The response of PostgreSQL is exact. MariaDB and MySQL only say
      * whether the connection that took it is alive.
      */
     static boolean exists(Connection connection, RowLock lock) throws SQLException {
@@ -308,7 +308,7 @@ final class FenceTable {
         return READ_ONLY_TRANSACTION.contains(state(failed)) || failed.getErrorCode() == READ_ONLY_SERVER;
     }
 
-    /** Returns the SQL state. MySQL has none for an exceeded time limit. */
+    /** Returns the SQL state. MySQL has none for an exceeded timeout. */
     private static String state(SQLException failed) {
         return String.valueOf(failed.getSQLState());
     }

@@ -23,7 +23,7 @@ final class ErrorTable {
         };
     }
 
-    /** Returns the exception for an error in the answer to a renewal. */
+    /** Returns the exception for an error in the response to a renewal. */
     static LdlmException ofRenewal(Error error) {
         // Servers from version 1.1 on send this text with code 0 instead of code 5.
         return error.getCodeValue() == 0 && error.getMessage().equals(NOT_RENEWED)

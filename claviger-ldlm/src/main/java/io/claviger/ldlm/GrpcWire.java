@@ -127,7 +127,7 @@ final class GrpcWire implements LdlmWire {
         public void onClose(Status status, Metadata trailers) {
             Long connection = call.getAttributes().get(CONNECTION);
             if (reply != null && connection != null) {
-                // Pass on the answer even if the caller gave up meanwhile, so that a granted lock can be unlocked.
+                // Pass on the response even if the caller gave up meanwhile, so that a granted lock can be unlocked.
                 outcome.answered(reply, connection);
             } else {
                 outcome.failed(

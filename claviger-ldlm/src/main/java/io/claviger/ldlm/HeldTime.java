@@ -9,7 +9,7 @@ import java.time.Duration;
 /**
  * Counts for how long a lock is certainly held. Guarded by its {@link Holding}.
  *
- * <p>The time starts when the newest successful renewal was sent, not when its answer came. The server may apply
+ * <p>The time starts when the newest successful renewal was sent, not when its response came. The server may apply
  * overlapping renewals in any order, so the shorter of their timeouts counts. A renewal that overlaps no other one then
  * sets the timeout anew.
  */
@@ -52,7 +52,7 @@ final class HeldTime {
         hold(renewal.overlaps() && isShorter ? sure : renewal.lockTimeout(), isNewer ? sent : base);
     }
 
-    /** Records that a renewal got no answer. */
+    /** Records that a renewal got no response. */
     void unanswered() {
         isUnanswered = true;
     }

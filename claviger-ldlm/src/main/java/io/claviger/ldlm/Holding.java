@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Holding {
     /**
-     * A renewal without an answer is repeated after a tenth of the lock timeout, or after the retry delay if that is
+     * A renewal without a response is repeated after a tenth of the lock timeout, or after the retry delay if that is
      * shorter.
      */
     private static final int RETRY_PART = 10;
@@ -38,7 +38,7 @@ final class Holding {
     private enum State {
         HELD,
         RELEASING,
-        /** The release got no answer. The user may try again. */
+        /** The release got no response. The user may try again. */
         IN_DOUBT,
         RELEASED,
         LOST

@@ -46,13 +46,13 @@ final class LdlmCalls {
         return start(rpc, (key, late) -> {});
     }
 
-    /** Undoes what an attempt perhaps did, although its answer is lost or no longer wanted. */
+    /** Undoes what an attempt perhaps did, although its response is lost or no longer wanted. */
     interface Undo<R> {
         /**
          * Undoes an attempt that was sent.
          *
          * @param key the key in the request
-         * @param late the answer; null if none came
+         * @param late the response; null if none came
          */
         void undo(String key, @Nullable R late);
     }

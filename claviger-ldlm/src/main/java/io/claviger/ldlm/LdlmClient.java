@@ -79,7 +79,7 @@ public final class LdlmClient implements AutoCloseable {
      * <p><b>Blocks</b> until the request is granted or has timed out. <b>Order.</b> Claviger grants in the order of
      * arrival, original servers almost in that order.
      *
-     * <p><b>Effect.</b> If the answer is lost, the request is retried, although the first attempt may have got the lock.
+     * <p><b>Effect.</b> If the response is lost, the request is retried, although the first attempt may have got the lock.
      * This client tells a Claviger server to unlock that lock, unless the client is closed first. Any server unlocks it
      * when the connection of the first attempt ends, except with {@code no_clear_on_disconnect} or in a restart with a
      * state file. Use a lock timeout with these options. The wait timeout starts again with each retry. If a request
@@ -199,7 +199,7 @@ public final class LdlmClient implements AutoCloseable {
      * <p><b>Blocks</b> until the server answers, but does not wait for a renewal. An interrupted thread waits at most
      * two more seconds.
      *
-     * <p><b>Effect.</b> If the answer is lost and the retry finds no such lock, the call succeeds: the first attempt
+     * <p><b>Effect.</b> If the response is lost and the retry finds no such lock, the call succeeds: the first attempt
      * unlocked the lock, or the lock ended with its connection.
      *
      * @param name the name of the lock

@@ -56,7 +56,7 @@ public final class LdlmClientBuilder {
     }
 
     /**
-     * Encrypts the connection with TLS. {@link LdlmTls#SYSTEM} trusts the same certificate authorities as this Java
+     * Encrypts the connection with TLS. {@link LdlmTls#SYSTEM} trusts the same CAs as this Java
      * runtime.
      */
     public LdlmClientBuilder tls(LdlmTls files) {

@@ -5,7 +5,7 @@ package io.claviger.ldlm;
  * class of its own, this class is thrown itself; see the message.
  */
 public class LdlmException extends RuntimeException {
-    /** The code of an exception that is not an answer of the server. */
+    /** The code of an exception that is not a response of the server. */
     public static final int NO_CODE = -1;
 
     private static final long serialVersionUID = 1L;
@@ -19,7 +19,7 @@ public class LdlmException extends RuntimeException {
     }
 
     /**
-     * Returns the error code of the server's answer, 0 if the server sent an error without a code, or {@link #NO_CODE}.
+     * Returns the error code of the server's response, 0 if the server sent an error without a code, or {@link #NO_CODE}.
      */
     public final int code() {
         return code;

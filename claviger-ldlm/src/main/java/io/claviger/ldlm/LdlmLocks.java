@@ -182,7 +182,7 @@ final class LdlmLocks {
             return new LdlmException(0, "the server did not unlock '" + name + "', and did not say why");
         }
         LdlmException refused = ErrorTable.of(reply.message().getError());
-        // The first attempt unlocked the lock but its answer was lost, or the lock ended with its connection.
+        // The first attempt unlocked the lock but its response was lost, or the lock ended with its connection.
         return reply.isRepeat() && ErrorTable.isNotHeld(refused) ? null : refused;
     }
 
@@ -201,7 +201,7 @@ final class LdlmLocks {
     }
 
     /**
-     * Unlocks a lock that its request perhaps got, although the answer is lost or no longer wanted. Original servers do
+     * Unlocks a lock that its request perhaps got, although the response is lost or no longer wanted. Original servers do
      * not know the key of the request, and then do nothing.
      */
     private void giveBack(String name, String key, @Nullable LockResponse late) {

@@ -8,11 +8,11 @@ import java.util.Optional;
  *
  * @param certFile the client's certificate, for servers that require one; empty = none
  * @param keyFile the private key of the certificate, present if the certificate is
- * @param caFile the certificate authority that signs the server's certificate; empty = the authorities that this Java
+ * @param caFile the CA that signs the server's certificate; empty = the CAs that this Java
  *     runtime trusts
  */
 public record LdlmTls(Optional<Path> certFile, Optional<Path> keyFile, Optional<Path> caFile) {
-    /** TLS without a client certificate, with the certificate authorities that this Java runtime trusts. */
+    /** TLS without a client certificate, with the CAs that this Java runtime trusts. */
     public static final LdlmTls SYSTEM = new LdlmTls(Optional.empty(), Optional.empty(), Optional.empty());
 
     /**
@@ -32,7 +32,7 @@ public record LdlmTls(Optional<Path> certFile, Optional<Path> keyFile, Optional<
         return new LdlmTls(Optional.of(cert), Optional.of(key), caFile);
     }
 
-    /** Returns the same settings, but trusts only the given certificate authority. */
+    /** Returns the same settings, but trusts only the given CA. */
     public LdlmTls withCa(Path ca) {
         return new LdlmTls(certFile, keyFile, Optional.of(ca));
     }

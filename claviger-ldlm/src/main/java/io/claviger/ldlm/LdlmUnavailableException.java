@@ -1,6 +1,6 @@
 package io.claviger.ldlm;
 
-/** Thrown if the server gave no answer. A retry may help. */
+/** Thrown if the server gave no response. A retry may help. */
 public final class LdlmUnavailableException extends LdlmException {
     private static final long serialVersionUID = 1L;
 
@@ -19,7 +19,7 @@ public final class LdlmUnavailableException extends LdlmException {
     }
 
     /**
-     * Returns whether the request had been sent, so that it perhaps took effect and only its answer was lost. Otherwise
+     * Returns whether the request had been sent, so that it perhaps took effect and only its response was lost. Otherwise
      * it had no effect.
      */
     public boolean isPerhapsDone() {

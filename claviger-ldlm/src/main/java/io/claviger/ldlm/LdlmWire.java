@@ -34,11 +34,11 @@ interface LdlmWire {
 
     /** Receives the outcome of an attempt. */
     interface Outcome<R> {
-        /** Reports an answer and the connection over which it came. */
+        /** Reports a response and the connection over which it came. */
         void answered(R reply, long connection);
 
         /**
-         * Reports that there is no answer.
+         * Reports that there is no response.
          *
          * @param sent whether the request may have reached the server
          */

@@ -1,7 +1,7 @@
 package io.claviger.ldlm;
 
 /**
- * The server's answer if the wait timeout has passed. The request had no effect. {@link LdlmClient#lock} does not throw
+ * The server's response if the wait timeout has passed. The request had no effect. {@link LdlmClient#lock} does not throw
  * it, but returns a lock that is not locked.
  */
 public final class LockWaitTimeoutException extends LdlmException {

@@ -21,7 +21,7 @@ final class LeaseTurns {
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
     /**
-     * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the time limit of
+     * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout of
      * the method has passed. Cancelling the future withdraws the request.
      */
     CompletableFuture<Optional<SharedLease>> take(LockedMethod method, DistributedLock lock) {

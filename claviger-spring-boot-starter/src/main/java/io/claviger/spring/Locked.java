@@ -48,7 +48,7 @@ public @interface Locked {
     boolean skip() default false;
 
     /**
-     * The time limit of the wait, such as {@code 5s}, or {@code 0s} to ask only once. After it, the caller gets a
+     * The timeout of the wait, such as {@code 5s}, or {@code 0s} to ask only once. After it, the caller gets a
      * {@link LockBusyException}. By default there is no limit, or {@code 0s} with {@link #skip}.
      */
     String maxWait() default "";

@@ -17,7 +17,7 @@ final class OwnLocks implements LockListener {
     private final Map<Use, Held> held = new ConcurrentHashMap<>();
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
 
-    /** A request that has no answer yet. */
+    /** A request that has no response yet. */
     record Waiting(String name, Instant since) {}
 
     /**

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The clock of the JVM, which a test can advance. A request with a time limit therefore ends even if the test never
+ * The clock of the JVM, which a test can advance. A request with a timeout therefore ends even if the test never
  * advances the clock.
  */
 final class AdvancingTime implements TimeSource {

@@ -68,7 +68,7 @@ public final class TestLocks implements AfterEachCallback {
     }
 
     /**
-     * Advances the clock of the locks. Leases that are not renewed in this time expire, and time limits of waiting
+     * Advances the clock of the locks. Leases that are not renewed in this time expire, and timeouts of waiting
      * requests pass. When this method returns, the listeners have run. The clock also advances by itself.
      */
     public synchronized void advance(Duration by) {

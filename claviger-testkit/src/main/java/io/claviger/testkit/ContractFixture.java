@@ -253,7 +253,7 @@ abstract class ContractFixture {
 
     /**
      * Interrupts a call, and returns when the call has noticed. With a virtual clock, it would otherwise depend on the scheduler whether
-     * the interrupt or the wait limit comes first.
+     * the interrupt or the timeout comes first.
      */
     final void interrupt(Blocking<?> call) {
         call.thread.interrupt();

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Tests for the end of a grant, the notice to its holder, and the operations on ended leases: S3 to S7, L3. */
+/** Tests for the end of a grant, the notification to its holder, and the operations on ended leases: S3 to S7, L3. */
 @SuppressWarnings("MemberName")
 abstract class LeaseContract extends SafetyContract {
 

@@ -134,7 +134,7 @@ abstract class MultiLockContract extends ApiContract {
         assertThat(limits.get(2)).isLessThanOrEqualTo(limits.get(1).minusMillis(1));
     }
 
-    /** Returns a lock that records the wait limits passed to it, and takes a millisecond longer for each. */
+    /** Returns a lock that records the timeouts passed to it, and takes a millisecond longer for each. */
     private static DistributedLock slowed(DistributedLock lock, List<Duration> limits) {
         return (DistributedLock) Proxy.newProxyInstance(
                 DistributedLock.class.getClassLoader(),

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** Tests for the order of the queue and for wait limits: L1, L2, L4, L5. */
+/** Tests for the order of the queue and for timeouts: L1, L2, L4, L5. */
 @SuppressWarnings("MemberName")
 abstract class QueueContract extends LeaseContract {
 

@@ -8,7 +8,7 @@ import java.time.Duration;
  *
  * @param slot the key of the grant within the item; empty = the grant is the whole item, which is for names with one
  *     permit
- * @param version new for every write, so that the client recognises a write whose answer was lost
+ * @param version new for every write, so that the client recognises a write whose response was lost
  * @param leaseNanos how long another client must see the version unchanged before it may take the grant away; 0 = the
  *     grant has ended, and only its minimum time still runs
  * @param label the holder, in words for people; empty while the grant is handed off

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * minimum time makes {@code expires} later.
  *
  * <p><b>Tokens.</b> They come from a separate item, as in {@link LynkLayout}. It has the name of the lock and is in a
- * partition of its own. This item records the grant that drew the newest token, and the lock records its current grant.
+ * partition of its own. This item records the grant that allocated the newest token, and the lock records its current grant.
  * A guarded write compares the two. Renewals change neither, so no write has to wait for one.
  */
 public final class DynalockLayout implements Layout {
@@ -274,7 +274,7 @@ public final class DynalockLayout implements Layout {
     }
 
     /**
-     * Returns an offset that differs for most names. So two locks rarely draw the same first token in the same
+     * Returns an offset that differs for most names. So two locks rarely allocate the same first token in the same
      * millisecond, and a token of one lock is not mistaken for that of the other.
      */
     private static int offset(String tokenItem) {

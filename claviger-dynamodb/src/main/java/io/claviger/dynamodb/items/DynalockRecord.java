@@ -22,7 +22,7 @@ public record DynalockRecord(long version, String write, boolean isFree, long en
     public static final String EXPIRES = "expires";
     public static final String PAYLOAD = "payload";
 
-    /** The id of the newest write by a Claviger client. A client recognises by it a write whose answer was lost. */
+    /** The id of the newest write by a Claviger client. A client recognises by it a write whose response was lost. */
     public static final String WRITE = NativeLayout.VERSION;
 
     /** The version number that this write gave the record. */

@@ -34,7 +34,7 @@ public interface Layout {
     Optional<String> tokenItem(String name);
 
     /**
-     * Draws a token: increments a token counter.
+     * Allocates a token: increments a token counter.
      *
      * @param grant the first version of the grant that gets the token. The counter records it
      */

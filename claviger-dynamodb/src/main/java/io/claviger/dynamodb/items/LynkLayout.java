@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * The layout of lynk 0.1 to 0.3. A held lock is an item with lynk's four attributes; a free lock has no item. Clients
  * of lynk and of Claviger exclude each other.
  *
- * <p><b>Tokens.</b> A release deletes the item, so the item cannot keep a token. After a grant, the client draws a
- * token from a separate item, the token counter. The token counts only if its answer arrives before the grant's
- * deadline. Until then no other client can take the lock away, so every later holder draws a greater token.
+ * <p><b>Tokens.</b> A release deletes the item, so the item cannot keep a token. After a grant, the client allocates a
+ * token from a separate item, the token counter. The token counts only if its response arrives before the grant's
+ * deadline. Until then no other client can take the lock away, so every later holder allocates a greater token.
  *
  * <p><b>End of the lease.</b> The item has no attribute for the end of the lease in DynamoDB's time, so the version
  * contains it; see {@link Versions}.

@@ -157,7 +157,7 @@ public final class NativeLayout implements Layout {
                 new Condition.Above(Path.of(TOKEN), 0), new Condition.Below(Path.of(TOKEN), Limits.MAX_NUMBER - 1));
     }
 
-    /** Requires a token counter from which this grant has not drawn last. So a repeated draw has no effect. */
+    /** Requires a token counter from which this grant has not allocated last. So a repeated allocation has no effect. */
     static Condition canDraw(String grant) {
         return Condition.all(canCountUp(), isNotOf(grant));
     }

@@ -40,7 +40,7 @@ public sealed interface Outcome {
         }
     }
 
-    /** The request got no usable answer. */
+    /** The request got no usable response. */
     record Failed(Kind kind, String message) implements Outcome {}
 
     /** The effect of a failed write. */

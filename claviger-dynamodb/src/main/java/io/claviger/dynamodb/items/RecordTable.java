@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The records of one partition of a table, for a key-value store. Thread-safe.
  *
- * <p>Every method returns at once. It retries the request until an answer comes or the time limit is reached. The
+ * <p>Every method returns at once. It retries the request until a response comes or the timeout is reached. The
  * future can complete on any thread, and its dependent stages must not block there.
  */
 public interface RecordTable {

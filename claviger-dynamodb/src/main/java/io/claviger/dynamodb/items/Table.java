@@ -8,9 +8,9 @@ public interface Table extends AutoCloseable {
     String KEY = "lockKey";
 
     /**
-     * Sends a write, with retries until an answer comes or the time limit is reached. Returns at once.
+     * Sends a write, with retries until a response comes or the timeout is reached. Returns at once.
      *
-     * @param timeoutNanos the time limit
+     * @param timeoutNanos the timeout
      * @return a future that never fails. It can complete on any thread, and its dependent stages must not block there
      */
     CompletableFuture<Outcome> write(Write write, long timeoutNanos);

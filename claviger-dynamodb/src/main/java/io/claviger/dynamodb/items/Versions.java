@@ -7,7 +7,7 @@ import java.util.UUID;
  * compare versions.
  *
  * <p>A plain version is a random UUID (version 4), and contains no facts. A version with facts is a UUID of version 8.
- * Its first 64 bits are: the end of the lease (48), the number 8 (4), the mark of a token draw (1), random bits (11).
+ * Its first 64 bits are: the end of the lease (48), the number 8 (4), the mark of a token allocation (1), random bits (11).
  */
 public final class Versions {
     private static final int END_SHIFT = 16;
@@ -18,7 +18,7 @@ public final class Versions {
 
     private Versions() {}
 
-    /** Marks a version as the first one of a grant whose client draws a token next. */
+    /** Marks a version as the first one of a grant whose client allocates a token next. */
     public static String drawingToken(String version) {
         return withFacts(version, facts(version) | DRAWS_TOKEN);
     }

@@ -42,7 +42,7 @@ public final class DynamoBackend implements LockBackend {
     /** The longest time for one call, including its retries. */
     private static final long LONGEST_CALL_NANOS = 4_000_000_000L;
 
-    /** The time limit of a call is the lease divided by this. */
+    /** The timeout of a call is the lease divided by this. */
     private static final long CALL_PART = 3;
 
     /** How long a release, a hand-off or an adoption is retried. */
@@ -289,13 +289,13 @@ public final class DynamoBackend implements LockBackend {
         return time.schedule(() -> loop.execute(task), delayNanos);
     }
 
-    /** Sends a write. The answer arrives on the loop. */
+    /** Sends a write. The response arrives on the loop. */
     void write(Write write, long timeoutNanos, Consumer<Outcome> then) {
         SendTime sent = SendTime.now(time);
         table.write(write, timeoutNanos).thenAccept(outcome -> answered(sent, outcome, then));
     }
 
-    /** Reads an item. The answer arrives on the loop. */
+    /** Reads an item. The response arrives on the loop. */
     public void read(String key, long timeoutNanos, Consumer<Outcome> then) {
         SendTime sent = SendTime.now(time);
         table.read(key, timeoutNanos).thenAccept(outcome -> answered(sent, outcome, then));
@@ -344,7 +344,7 @@ public final class DynamoBackend implements LockBackend {
         return queues.computeIfAbsent(name, unknown -> known == null ? new LockQueue(this, name) : known);
     }
 
-    /** Returns the version for the write that makes a grant. It shows a {@link HoldersQuery} whether a token draw follows. */
+    /** Returns the version for the write that makes a grant. It shows a {@link HoldersQuery} whether a token allocation follows. */
     String firstVersion(String name) {
         return layout.tokenItem(name).isPresent() ? Versions.drawingToken(random.version()) : random.version();
     }

@@ -82,7 +82,7 @@ public final class DynamoGrant implements Grant {
         return claim;
     }
 
-    /** Sets the token that was drawn for this grant. */
+    /** Sets the token that was allocated for this grant. */
     void number(long drawn) {
         token = drawn;
     }
@@ -147,7 +147,7 @@ public final class DynamoGrant implements Grant {
         return done;
     }
 
-    /** Notes that a renewal is being sent. If it shortens the lease, it counts even without an answer. Called on the loop. */
+    /** Notes that a renewal is being sent. If it shortens the lease, it counts even without a response. Called on the loop. */
     void renewing(Validity next) {
         BackendLease held = lease;
         if (held != null && next.leftNanos(backend.time()) < leftNanos()) {

@@ -15,7 +15,7 @@ final class DynamoRequest {
     final AcquireRequest asked;
     final long leaseNanos;
 
-    /** The number of the last operation that began before this request. Its answer is too old to refuse this request. */
+    /** The number of the last operation that began before this request. Its response is too old to refuse this request. */
     long born;
 
     /** The time at which the request began to wait. */
@@ -27,7 +27,7 @@ final class DynamoRequest {
     /** How many times in a row the request was refused although its permits seemed to be free. */
     int overtaken;
 
-    /** Whether the request was granted and its token is being drawn. */
+    /** Whether the request was granted and its token is being allocated. */
     boolean drawing;
 
     private TimeSource.@Nullable Timer limit;

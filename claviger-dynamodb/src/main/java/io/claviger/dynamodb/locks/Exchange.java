@@ -7,7 +7,7 @@ import io.claviger.dynamodb.locks.ReturnedGrants.Cause;
 import java.util.function.Consumer;
 
 /**
- * Sends a {@link LockQueue}'s requests to the table, one at a time. Each answer updates the known state of the item and
+ * Sends a {@link LockQueue}'s requests to the table, one at a time. Each response updates the known state of the item and
  * of the grants that are given back. Used on the client's {@link Loop} only.
  */
 final class Exchange {
@@ -20,7 +20,7 @@ final class Exchange {
     private final Runnable onEnd;
     private boolean busy;
 
-    /** The number of the newest request. An answer says nothing about events after its request was sent. */
+    /** The number of the newest request. A response says nothing about events after its request was sent. */
     private long operations;
 
     private long answeredOperation;
@@ -107,7 +107,7 @@ final class Exchange {
         return view == null ? View.NOTHING : view;
     }
 
-    /** Updates the known state from an answer, and completes the returned grants that are gone. */
+    /** Updates the known state from a response, and completes the returned grants that are gone. */
     void see(View view, long operation, Cause cause) {
         observed.see(view, now());
         answeredOperation = Math.max(answeredOperation, operation);
@@ -127,7 +127,7 @@ final class Exchange {
         onFailure.accept(why);
     }
 
-    /** Receives the answer to a request. */
+    /** Receives the response to a request. */
     interface Answer {
         void arrived(long operation, Outcome outcome);
     }

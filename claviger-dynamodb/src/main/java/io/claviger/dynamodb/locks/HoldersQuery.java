@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * Reads the holders of a name from the table. Runs on the client's {@link Loop}.
  *
  * <p>If the tokens are in a separate item, no single read returns a holder with its token. The query then reads the
- * token counter first and the lock second, and checks that they belong together. If they do not, the answer is an
+ * token counter first and the lock second, and checks that they belong together. If they do not, the response is an
  * empty list: at some moment of the query, the previous lease had ended and the next grant had no token yet. The SPEC
  * lists the exceptions under S2 for DynamoDB.
  */
@@ -52,7 +52,8 @@ final class HoldersQuery {
                     } else if (Versions.drawsToken(view.version())) {
                         answer.complete(counter.grant().equals(view.version()) ? holders : List.of());
                     } else {
-                        // This holder has renewed or parked its grant, or never draws. It may have drawn since the
+                        // This holder has renewed or parked its grant, or never allocates. It may have allocated since
+                        // the
                         // first read.
                         readCounter(key, again -> answer.complete(again.equals(counter) ? holders : List.of()));
                     }
@@ -63,7 +64,7 @@ final class HoldersQuery {
         read(name, found -> then.accept(backend.layout().view(found)));
     }
 
-    /** The newest token of the name, and the first version of the grant that drew it. */
+    /** The newest token of the name, and the first version of the grant that allocated it. */
     private record Counter(long token, String grant) {}
 
     private void readCounter(String key, Consumer<Counter> then) {

@@ -42,7 +42,7 @@ final class LeaseObserver {
         return view;
     }
 
-    /** Notes a new state of the item. The leases in it count from now, not from the moment at which the table sent the answer. */
+    /** Notes a new state of the item. The leases in it count from now, not from the moment at which the table sent the response. */
     void see(View now, long nowNanos) {
         Map<Holding, Long> ends = new HashMap<>();
         for (StoredGrant grant : now.grants()) {

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * clients keep the oldest waiting, it can be for a smaller request that fits. When the client gives back a lease, the
  * same write grants the lock to the oldest waiter.
  *
- * <p><b>Polling.</b> The first request for a waiter is a write. If the table refuses it, the answer shows the current
+ * <p><b>Polling.</b> The first request for a waiter is a write. If the table refuses it, the response shows the current
  * holders. From then on the client only reads. It writes again when a write can succeed: when permits are free, or when
  * a grant may be taken away (see {@link LeaseObserver}).
  */
@@ -392,7 +392,7 @@ final class LockQueue {
     }
 
     private void deliver(DynamoRequest head, DynamoGrant lease) {
-        // If the answer took more than half of the lease, the lock is requested again: the holder needs enough time.
+        // If the response took more than half of the lease, the lock is requested again: the holder needs enough time.
         if (waiting.contains(head) && lease.leftNanos() > lease.leaseNanos() / 2) {
             waiting.remove(head);
             head.grant(lease.begin());

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Renews a grant by giving it a new version each time, and keeps the versions that the grant may have. Used on the
  * client's {@link Loop} only.
  *
- * <p>If the answer to a renewal is lost, the grant may have the new version or not. So the renewer keeps every
+ * <p>If the response to a renewal is lost, the grant may have the new version or not. So the renewer keeps every
  * unanswered version, and the next renewal or release accepts any of them. A release therefore need not wait for a
  * renewal that is under way.
  */
@@ -37,7 +37,7 @@ final class Renewer {
     /** The average number of renewals in the length of a lease; see {@link #periodNanos}. */
     static final double RENEWALS_PER_LEASE = PART / (1 - 0.5 / PART);
 
-    /** Between two renewals lies at least the usual period divided by this, even if the last answer was slow. */
+    /** Between two renewals lies at least the usual period divided by this, even if the last response was slow. */
     private static final long SOONEST_PART = 4;
 
     private static final long MAX_PAUSE_PART = 8;

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A grant that no caller of this client uses any more. It is given back to the table, or passed on to the next waiter
- * of this client. If the answer to the granting write was lost, the grant may not exist. Used on the client's
+ * of this client. If the response to the granting write was lost, the grant may not exist. Used on the client's
  * {@link Loop} only.
  *
  * <p>A grant that could not be renewed is given back too, so that other clients need not wait for its whole lease.
@@ -32,7 +32,7 @@ public final class Returned {
     /** The time at which the client gives up. */
     final long giveUpNanos;
 
-    /** The number of the last operation that began before the grant was returned. Its answer says nothing about this grant. */
+    /** The number of the last operation that began before the grant was returned. Its response says nothing about this grant. */
     final long born;
 
     /** How many writes were sent to remove the grant. */

@@ -21,7 +21,7 @@ public final class ReturnedGrants {
 
     /**
      * The most grants to remember: more than one item can have. Beyond that the oldest is dropped. Most likely the
-     * answer to its granting write was lost, and it does not exist.
+     * response to its granting write was lost, and it does not exist.
      */
     private static final int MAX = 2 * AcquireDecision.MAX_GRANTS;
 
@@ -71,7 +71,7 @@ public final class ReturnedGrants {
     /**
      * Completes the returned grants that are no longer in the item.
      *
-     * @param operation the number of the request whose answer is the view
+     * @param operation the number of the request whose response is the view
      * @param cause the reason why grants may be missing
      */
     void settle(View view, long operation, Cause cause, long nowNanos) {

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates DynamoDB's own time from the header {@code Date} of its answers. With it, a client needs only one read to
+ * Estimates DynamoDB's own time from the header {@code Date} of its responses. With it, a client needs only one read to
  * see that the lease of a crashed holder has expired. The clocks of the clients need not agree. Thread-safe.
  *
  * <p>A holder writes the end of its lease into the item ({@link #endMillis}). Another client takes the grant away when
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The header has whole seconds. The holder rounds up, and the other client rounds down.
  *   <li>The newest answer that the holder knows may be old. The holder adds the time since that answer's
- *       <em>request</em>, so a slow answer only makes the end later.
- *   <li>The clocks of the holder's machine may have stood still, as in a suspended virtual machine. The answer to the
+ *       <em>request</em>, so a slow response only makes the end later.
+ *   <li>The clocks of the holder's machine may have stood still, as in a suspended virtual machine. The response to the
  *       holder's write shows this, and the holder writes again before it relies on the lease ({@link #isTooEarly}). An
  *       error of up to {@link #SLACK_MILLIS} is not noticed; the margin covers it.
  *   <li>The clocks of DynamoDB's hosts may differ. The rest of the margin covers 5 s.
@@ -29,7 +29,7 @@ public final class ServiceClock {
     /** How long after its end a lease is still respected by clients that have not watched it: 10 s. */
     static final long MARGIN_MILLIS = 10_000;
 
-    /** Longer than a call takes, so that a slow answer is not mistaken for a clock that stood still. */
+    /** Longer than a call takes, so that a slow response is not mistaken for a clock that stood still. */
     private static final long SLACK_MILLIS = 4_000;
 
     private static final long SECOND_MILLIS = 1_000;
@@ -37,7 +37,7 @@ public final class ServiceClock {
     private final TimeSource time;
     private volatile @Nullable Answer newest;
 
-    /** The time in an answer, and the moment at which its request was sent. */
+    /** The time in a response, and the moment at which its request was sent. */
     private record Answer(long millis, SendTime asked) {}
 
     ServiceClock(TimeSource time) {
@@ -45,7 +45,7 @@ public final class ServiceClock {
     }
 
     /**
-     * Notes the time in an answer.
+     * Notes the time in a response.
      *
      * @param millis DynamoDB's time in milliseconds since 1970; 0 = unknown
      * @param asked the moment at which the request was sent

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Draws the token of a grant from the token counter, a separate item. The token counts only if it arrives before the
- * grant's deadline. Until then no other client can take the lock, so every later holder draws a greater token. A token
+ * Allocates the token of a grant from the token counter, a separate item. The token counts only if it arrives before the
+ * grant's deadline. Until then no other client can take the lock, so every later holder allocates a greater token. A token
  * that is not used only leaves a gap. Used on the client's {@link Loop} only.
  */
 final class TokenDraw {
@@ -24,7 +24,7 @@ final class TokenDraw {
     private String trouble = "it took too long";
 
     /**
-     * Creates a draw; {@link #begin} starts it.
+     * Creates an allocation; {@link #begin} starts it.
      *
      * @param item the key of the token counter
      * @param then receives the reason why there is no token; empty = the lease has its token
@@ -64,7 +64,7 @@ final class TokenDraw {
         }
     }
 
-    /** Returns the token counter if this write or an earlier copy of it has drawn the newest token. */
+    /** Returns the token counter if this write or an earlier copy of it has allocated the newest token. */
     private Optional<Item> drawn(Outcome outcome) {
         if (outcome instanceof Outcome.Refused refused) {
             return refused.item().filter(counter -> lease.key().equals(counter.text(NativeLayout.KEY)));

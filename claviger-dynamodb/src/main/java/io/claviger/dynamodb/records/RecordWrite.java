@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  *
  * <p>Each request has the condition that the record is at a certain version, or absent, and increases the version. So
  * at most one copy takes effect, however late the copies arrive (K4). If a request is refused and the record has the id
- * of this write, an earlier copy took effect. If the answer was lost and other clients have written the record since,
+ * of this write, an earlier copy took effect. If the response was lost and other clients have written the record since,
  * the outcome is unknown.
  */
 public final class RecordWrite {

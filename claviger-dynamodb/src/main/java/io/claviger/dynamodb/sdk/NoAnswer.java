@@ -10,7 +10,7 @@ import javax.net.ssl.SSLException;
 import software.amazon.awssdk.core.exception.ApiCallAttemptTimeoutException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 
-/** Explains in a few words why a request got no answer. The SDK's own messages need knowledge of its internals. */
+/** Explains in a few words why a request got no response. The SDK's own messages need knowledge of its internals. */
 public final class NoAnswer {
     private static final int LONGEST = 200;
     private static final Pattern COUNT = Pattern.compile(" \\(SDK Attempt Count: \\d+\\)$");
@@ -49,7 +49,7 @@ public final class NoAnswer {
         return false;
     }
 
-    /** Whether the request ran into its time limit. */
+    /** Whether the request ran into its timeout. */
     public static boolean isLate(Throwable failure) {
         return failure instanceof ApiCallTimeoutException || failure instanceof ApiCallAttemptTimeoutException;
     }

@@ -28,7 +28,7 @@ public final class SdkFailures {
             "MissingAuthenticationToken",
             "ExpiredTokenException");
 
-    /** The network code reports a status of 600 or more for an answer that is not HTTP. */
+    /** The network code reports a status of 600 or more for a response that is not HTTP. */
     private static final int NO_STATUS = 600;
 
     private SdkFailures() {}
@@ -73,7 +73,7 @@ public final class SdkFailures {
         } else if (DENIALS.contains(code)) {
             return refused(answer, "access to " + place + " is denied (" + code + "): " + said);
         } else if (answer.isThrottlingException() || CONFLICTS.contains(code)) {
-            // An earlier attempt may have taken effect although its answer was lost.
+            // An earlier attempt may have taken effect although its response was lost.
             Kind kind = attempts(answer) > 1 ? Kind.PERHAPS_DONE : Kind.NOT_DONE;
             return new Outcome.Failed(kind, place + " is asked for more than it allows (" + code + ")");
         } else if (answer.statusCode() >= 500 && answer.statusCode() < NO_STATUS) {
@@ -87,12 +87,12 @@ public final class SdkFailures {
         return refused(answer, place + " refuses (" + code + "): " + said);
     }
 
-    /** Returns the outcome of a refusal that a retry would not change. The write had no effect, unless an earlier attempt got no answer. */
+    /** Returns the outcome of a refusal that a retry would not change. The write had no effect, unless an earlier attempt got no response. */
     private static Outcome.Failed refused(Throwable failure, String message) {
         return new Outcome.Failed(attempts(failure) > 1 ? Kind.PERHAPS_DONE : Kind.HOPELESS, message);
     }
 
-    /** Returns the message for an answer that does not come from DynamoDB, but from another server or a proxy. */
+    /** Returns the message for a response that does not come from DynamoDB, but from another server or a proxy. */
     public static String noDynamo(String answer) {
         return "what answers at the endpoint is no DynamoDB (" + answer + "); see whether the endpoint is right";
     }

@@ -36,10 +36,10 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
 /** Reads and writes the items of a table with the AWS SDK. */
 public final class SdkTable implements Table {
-    /** The longest time for one attempt: 1 s. If an answer is lost, the next attempt begins after that time. */
+    /** The longest time for one attempt: 1 s. If a response is lost, the next attempt begins after that time. */
     private static final long ATTEMPT_NANOS = 1_000_000_000L;
 
-    /** The time limit of a call leaves room for at least this many attempts. */
+    /** The timeout of a call leaves room for at least this many attempts. */
     private static final long ATTEMPTS = 2;
 
     private final DynamoDbAsyncClient client;
@@ -151,7 +151,7 @@ public final class SdkTable implements Table {
                 found ? Optional.of(Attributes.item(item)) : Optional.empty(), serviceMillis(answer.sdkHttpResponse()));
     }
 
-    /** Returns DynamoDB's time from the header of an answer, in milliseconds since 1970; 0 = unknown. */
+    /** Returns DynamoDB's time from the header of a response, in milliseconds since 1970; 0 = unknown. */
     public static long serviceMillis(@Nullable SdkHttpResponse answer) {
         Optional<String> date = answer == null ? Optional.empty() : answer.firstMatchingHeader("Date");
         try {
