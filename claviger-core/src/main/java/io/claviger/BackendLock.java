@@ -154,7 +154,7 @@ final class BackendLock implements DistributedSemaphore {
 
     private static Duration checked(Duration wait) {
         if (wait.isNegative()) {
-            throw new IllegalArgumentException("a limit of waiting is not negative, but this is " + wait);
+            throw new IllegalArgumentException("a timeout is not negative, but this is " + wait);
         }
         return wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait;
     }

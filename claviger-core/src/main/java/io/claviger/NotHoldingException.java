@@ -18,7 +18,7 @@ public final class NotHoldingException extends RejectedException {
      */
     public NotHoldingException(String key, String lockName, String grant) {
         super("'" + key + "' was not changed: " + grant + " of the lock '" + lockName
-                + "' is not held, or was taken back");
+                + "' is not held, or was revoked");
         this.lockName = lockName;
     }
 

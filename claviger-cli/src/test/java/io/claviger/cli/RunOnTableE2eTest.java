@@ -160,7 +160,7 @@ class RunOnTableE2eTest {
                 "--session-ttl=5s | --session-ttl is only for a server, not for a DynamoDB table. Use --lease",
                 "--tls | --tls is only for a server, not for a DynamoDB table",
                 "--password=x | --password is only for a server, not for a DynamoDB table",
-                "--connect-timeout=1h | --connect-timeout is invalid: the time to reach a table is from 100 ms to 5 min, but this is 1 h",
+                "--connect-timeout=1h | --connect-timeout is invalid: the connect timeout of a table is from 100 ms to 5 min, but this is 1 h",
             })
     void optionsOfServers_areRefused(String option, String line) throws Exception {
         assertRefused(here(Emulated.url(table), "run", option, "n", "--", "true"), 2, "claviger run: " + line.strip());
@@ -201,7 +201,7 @@ class RunOnTableE2eTest {
                 "true");
         assertThat(nowhere.status()).isEqualTo(125);
         assertThat(nowhere.err())
-                .startsWith("claviger run: no answer from the table '" + table + "': ")
+                .startsWith("claviger run: no response from the table '" + table + "': ")
                 // On a busy machine, the time may be over before the host name is looked up.
                 .containsAnyOf("there is no host of the name " + UnknownHost.NAME, "finding its host may take too long")
                 .hasLineCount(1);

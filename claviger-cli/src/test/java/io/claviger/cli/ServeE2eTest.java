@@ -264,8 +264,8 @@ class ServeE2eTest {
             String history = Program.java("claviger", client, "history", "nightly")
                     .await()
                     .out();
-            assertThat(history).contains("Taken back", "nightly", "sh on ", ", by ", "claviger unlock");
-            server.awaitErr("\"msg\":\"Taken back 'nightly'");
+            assertThat(history).contains("Revoked", "nightly", "sh on ", ", by ", "claviger unlock");
+            server.awaitErr("\"msg\":\"Revoked 'nightly'");
             String log = server.terminate().err();
             assertThat(log)
                     .contains("\"lock\":\"nightly\"", "claviger run sh", "claviger unlock")

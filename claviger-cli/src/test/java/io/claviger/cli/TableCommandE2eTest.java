@@ -207,7 +207,8 @@ class TableCommandE2eTest {
         assertRun(
                 125,
                 "",
-                "claviger table list: no answer from DynamoDB: there is no host of the name " + UnknownHost.NAME + "\n",
+                "claviger table list: no response from DynamoDB: there is no host of the name " + UnknownHost.NAME
+                        + "\n",
                 "table",
                 "list",
                 "--endpoint-url",

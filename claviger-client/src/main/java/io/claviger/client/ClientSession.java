@@ -240,7 +240,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
                     queue.forgetTimesBefore(frame.applied());
                 }
             } catch (CorruptDataException invalid) {
-                dropStream(new Connector.Ending(false, "the server sent what the protocol does not allow: " + invalid.getMessage()));
+                dropStream(new Connector.Ending(
+                        false, "the server sent what the protocol does not allow: " + invalid.getMessage()));
                 return;
             }
             // The new holder of a lock goes first, because other threads may wait for it. But a loss counts before a
@@ -508,7 +509,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
             dropped = forgetSession();
         }
         heartbeats.stop();
-        fail(dropped, Cause.SESSION_OVER, "the session is over: " + reason);
+        fail(dropped, Cause.SESSION_OVER, "the session has ended: " + reason);
         listener.sessionOver(reason);
     }
 

@@ -1,10 +1,9 @@
 package io.claviger.client;
 
-import io.claviger.client.Connector.Ending;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
-import io.claviger.UnavailableException;
+import io.claviger.client.Connector.Ending;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -66,9 +65,9 @@ final class Reconnection {
     private int attempts;
     private int failures;
     private boolean stopped;
-    
+
     /** Why the latest attempt failed. Never a refusal, because it may stand for a later attempt that got no response. */
-    private Ending trouble = new Ending(false, "no answer yet");
+    private Ending trouble = new Ending(false, "no response yet");
 
     Reconnection(ClientSettings settings, TimeSource time, Executor loop, Target target) {
         this.target = target;

@@ -66,7 +66,7 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
     public void failed(PendingRequest.Failure failure) {
         if (failure.sent()) {
             outcome.completeExceptionally(new IndeterminateException(
-                    "'" + key + "' was perhaps changed, since no answer came: " + failure.message()));
+                    "'" + key + "' was perhaps changed, since no response came: " + failure.message()));
         } else if (failure.cause() == Cause.SESSION_OVER) {
             ask();
         } else {

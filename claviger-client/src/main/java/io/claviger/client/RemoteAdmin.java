@@ -1,6 +1,5 @@
 package io.claviger.client;
 
-import io.claviger.wire.Request.ManageNodes;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
@@ -17,6 +16,7 @@ import io.claviger.engine.SessionView;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
+import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
 import java.time.Duration;
 import java.util.List;
@@ -237,7 +237,8 @@ public final class RemoteAdmin implements AutoCloseable {
      * @param limit the maximum number of names, 1 to {@value #MAX_PAGE}; a page may be shorter although more names follow
      */
     public LockPage locks(String prefix, String after, int limit) {
-        Response.Locks page = (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
+        Response.Locks page =
+                (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
         return new LockPage(page.locks().stream().map(RemoteAdmin::lock).toList(), page.more());
     }
 
@@ -353,8 +354,7 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     private List<Node> askForNodes(LongFunction<Request> form) {
-        Response.Nodes answer =
-                (Response.Nodes) ask(form, MEMBERS_NANOS);
+        Response.Nodes answer = (Response.Nodes) ask(form, MEMBERS_NANOS);
         if (!answer.problem().isEmpty()) {
             throw new RejectedException(answer.problem());
         }
@@ -388,7 +388,7 @@ public final class RemoteAdmin implements AutoCloseable {
             return told.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
         } catch (EndedException lost) {
             throw new IndeterminateException(
-                    "no answer came, so perhaps the grants were taken back and perhaps not: " + lost.getMessage());
+                    "no response came, so the grants may or may not have been revoked: " + lost.getMessage());
         }
     }
 

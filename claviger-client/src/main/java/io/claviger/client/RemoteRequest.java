@@ -393,7 +393,7 @@ final class RemoteRequest implements ClaimHandle {
             fail(new UnavailableException(what + "not adopted: no server could be reached: " + outbox.trouble()));
         } else if (isWaiting()) {
             fail(new IndeterminateException(
-                    what + "perhaps adopted: the server did not answer. It is given back as soon as it does"));
+                    what + "perhaps adopted: the server did not answer. It is released as soon as it does"));
             withdraw(key(), () -> {});
         }
     }

@@ -25,12 +25,12 @@ final class SnapshotReader {
     static MachineState read(ByteBuffer bytes, long hashSeed) {
         ByteReader in = new ByteReader(bytes.duplicate());
         if (in.readNumber() != SnapshotWriter.MAGIC) {
-            throw new CorruptDataException("not a snapshot of a lock machine");
+            throw new CorruptDataException("not a snapshot of the engine");
         }
         long level = in.readNumber();
         if (level != LockMachine.LEVEL) {
             throw new CorruptDataException(
-                    "snapshot of format level " + level + ", but this version of Claviger knows only "
+                    "snapshot of format version " + level + ", but this version of Claviger knows only "
                             + LockMachine.LEVEL + ". Use the version that wrote it, or a newer one.");
         }
         checkChecksum(bytes);

@@ -115,7 +115,7 @@ final class LocalKeyValues implements KeyValueBackend {
             }
             throw new RejectedException("'" + key + "' was refused: " + Refusals.describe(rejected.reason()));
         } else if (!(reply instanceof Event.VersionMismatch)) {
-            throw new IllegalStateException("no answer to a write: " + reply.getClass());
+            throw new IllegalStateException("no reply to a write: " + reply.getClass());
         }
     }
 }

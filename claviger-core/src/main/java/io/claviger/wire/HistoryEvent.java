@@ -51,7 +51,7 @@ public record HistoryEvent(
             case FINISHED -> exitStatus == 0 ? "Finished" : "Failed";
             case RELEASED -> "Released";
             case LOST -> "Lost";
-            case UNLOCKED -> "Taken back";
+            case UNLOCKED -> "Revoked";
             case REFUSED -> "Refused";
             case DISCONNECTED -> "Disconnected";
             case STARTED -> "Started";

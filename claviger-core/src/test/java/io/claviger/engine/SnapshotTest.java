@@ -75,9 +75,9 @@ class SnapshotTest {
         out.writeNumber(99);
         assertThatThrownBy(() -> LockMachine.restore(out.toByteArray(), 0))
                 .isInstanceOf(CorruptDataException.class)
-                .hasMessageContaining("format level 99, but this version of Claviger knows only 1");
+                .hasMessageContaining("format version 99, but this version of Claviger knows only 1");
         assertThatThrownBy(() -> LockMachine.restore(new byte[] {1, 2, 3}, 0))
-                .hasMessage("not a snapshot of a lock machine");
+                .hasMessage("not a snapshot of the engine");
     }
 
     @Test

@@ -217,7 +217,7 @@ public final class DynalockLocker {
                 DynamoKeyValues.tableOf(backend).write(write, CALL_NANOS).join();
         if (!(outcome instanceof Outcome.Done)) {
             lease.close();
-            throw new UnavailableException("'" + key + "' was given back: its value could not be written");
+            throw new UnavailableException("'" + key + "' was released: its value could not be written");
         }
     }
 

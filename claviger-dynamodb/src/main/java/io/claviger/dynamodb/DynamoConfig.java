@@ -1,10 +1,10 @@
 package io.claviger.dynamodb;
 
-import io.claviger.internal.ClientLabel;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Seconds;
+import io.claviger.internal.ClientLabel;
 import io.claviger.spi.Callbacks;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -362,7 +362,8 @@ public final class DynamoConfig {
         public Builder connectTimeout(Duration limit) {
             if (limit.compareTo(MIN_CONNECT_TIMEOUT) < 0 || limit.compareTo(MAX_CONNECT_TIMEOUT) > 0) {
                 throw new IllegalArgumentException(
-                        "the time to reach a table is from 100 ms to 5 min, but this is " + Seconds.inWords(limit));
+                        "the connect timeout of a table is from 100 ms to 5 min, but this is "
+                                + Seconds.inWords(limit));
             }
             this.connectTimeout = limit;
             return this;

@@ -20,7 +20,7 @@ import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 final class TableService {
     /** The failure for a response without the requested part. The SDK returns null in that case. */
     private static final Outcome.Failed NO_DYNAMO =
-            new Outcome.Failed(Outcome.Kind.HOPELESS, SdkFailures.noDynamo("its answer lacks what is asked for"));
+            new Outcome.Failed(Outcome.Kind.HOPELESS, SdkFailures.noDynamo("its response lacks the requested data"));
 
     private final DynamoDbAsyncClient client;
     private final AwsRequestOverrideConfiguration limits;

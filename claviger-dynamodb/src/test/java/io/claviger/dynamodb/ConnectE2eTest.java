@@ -207,6 +207,6 @@ class ConnectE2eTest {
     void endpointThatNobodyServesIsNamed() {
         assertThatThrownBy(() -> LockClient.connect("dynamodb:locks?region=eu-west-1&endpoint=http://127.0.0.1:1"))
                 .isInstanceOf(UnavailableException.class)
-                .hasMessageContaining("no answer from the table 'locks'");
+                .hasMessageContaining("no response from the table 'locks'");
     }
 }

@@ -264,7 +264,7 @@ class DynamoTablesTest {
         service.answer("listTables", ListTablesResponse.builder().build());
         service.answer("describeTable", DescribeTableResponse.builder().build());
         String noDynamo =
-                "what answers at the endpoint is no DynamoDB (its answer lacks what is asked for); see whether the "
+                "what answers at the endpoint is no DynamoDB (its response lacks the requested data); see whether the "
                         + "endpoint is right";
         assertThatThrownBy(() -> tables().forEach(entry -> {}))
                 .isInstanceOf(RejectedException.class)

@@ -1,14 +1,13 @@
 package io.claviger.ldlm;
 
-import io.claviger.internal.TlsFailure;
 import io.claviger.ServerAddress;
+import io.claviger.internal.TlsFailure;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Exception;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
-import java.util.Locale;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +22,7 @@ record CallFailure(boolean refused, String message) {
     static CallFailure of(ServerAddress server, Status status) {
         return switch (status.getCode()) {
             case UNAUTHENTICATED, PERMISSION_DENIED ->
-                new CallFailure(true, server + " does not let this client in: " + line(status.getDescription()));
+                new CallFailure(true, server + " refuses this client: " + line(status.getDescription()));
             case UNAVAILABLE, UNKNOWN, INTERNAL -> ofConnection(server, status);
             default ->
                 new CallFailure(
@@ -49,9 +48,12 @@ record CallFailure(boolean refused, String message) {
         Throwable broken = find(cause, IOException.class);
         String how = broken == null ? text : line(broken.getMessage());
         return switch (TransportFailure.of(detail, how)) {
-            case OTHER_PROTOCOL -> new CallFailure(true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
-            case BROKEN -> new CallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
-            case OTHER -> new CallFailure(false, server + " is unavailable: " + (how.isEmpty() ? status.getCode() : how));
+            case OTHER_PROTOCOL ->
+                new CallFailure(true, server + " does not speak gRPC; is that the port of something else, or of TLS?");
+            case BROKEN ->
+                new CallFailure(false, server + " broke the connection; if it speaks TLS, so must this client");
+            case OTHER ->
+                new CallFailure(false, server + " is unavailable: " + (how.isEmpty() ? status.getCode() : how));
         };
     }
 

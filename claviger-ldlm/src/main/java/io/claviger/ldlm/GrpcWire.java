@@ -131,7 +131,7 @@ final class GrpcWire implements LdlmWire {
                 outcome.answered(reply, connection);
             } else {
                 outcome.failed(
-                        status.isOk() ? Status.INTERNAL.withDescription("no answer") : status, connection != null);
+                        status.isOk() ? Status.INTERNAL.withDescription("no response") : status, connection != null);
             }
         }
     }

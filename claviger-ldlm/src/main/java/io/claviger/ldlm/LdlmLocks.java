@@ -195,7 +195,7 @@ final class LdlmLocks {
             if (failure != null) {
                 LdlmCalls.LOG.log(
                         System.Logger.Level.DEBUG,
-                        () -> "'" + key.name() + "' was not given back: " + failure.getMessage());
+                        () -> "'" + key.name() + "' was not released: " + failure.getMessage());
             }
         });
     }

@@ -193,7 +193,7 @@ final class RetriedCall<Q, R> {
             if (isOverdue) {
                 RetriedCall.this.failed(
                         this,
-                        Status.DEADLINE_EXCEEDED.withDescription("no answer within "
+                        Status.DEADLINE_EXCEEDED.withDescription("no response within "
                                 + rpc.deadline().map(Duration::toString).orElse("the deadline")),
                         wasSent);
             } else {

@@ -120,7 +120,7 @@ class LdlmRetriesTest extends ScriptedFixture {
         server.thenFail(Status.UNAUTHENTICATED.withDescription("invalid credentials"), 1);
         assertThatThrownBy(() -> client.lock("x"))
                 .isInstanceOf(LdlmRefusedException.class)
-                .hasMessage("localhost:3144 does not let this client in: invalid credentials");
+                .hasMessage("localhost:3144 refuses this client: invalid credentials");
     }
 
     @Test
@@ -189,7 +189,7 @@ class LdlmRetriesTest extends ScriptedFixture {
                 .isInstanceOfSatisfying(
                         LdlmUnavailableException.class,
                         failed -> assertThat(failed.isPerhapsDone()).isTrue())
-                .hasMessageContaining("no answer within PT2S");
+                .hasMessageContaining("no response within PT2S");
         assertThat(server.cancelled()).hasSize(1);
         own.close();
     }

@@ -60,7 +60,7 @@ public final class LockMetrics implements LockListener {
         this.waiting = gauges("claviger.lock.waiting");
         this.active = gauges("claviger.lock.active");
         Gauge.builder("claviger.lock.validity", this::shortestValiditySeconds)
-                .description("how long all held locks are certainly still valid; NaN without a time limit")
+                .description("how long all held locks are certainly still valid; NaN if none of them expires")
                 .baseUnit("seconds")
                 .register(registry);
     }

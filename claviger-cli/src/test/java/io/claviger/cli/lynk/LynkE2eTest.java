@@ -91,7 +91,7 @@ class LynkE2eTest {
                 .isEqualTo(new Result(
                         1,
                         "",
-                        "lynk: no answer from DynamoDB: there is no host of the name " + UnknownHost.NAME + "\n"));
+                        "lynk: no response from DynamoDB: there is no host of the name " + UnknownHost.NAME + "\n"));
         Result badName = lynk("create-table", "a!");
         assertThat(badName.status()).isEqualTo(1);
         assertThat(badName.err()).startsWith("lynk: ").hasLineCount(1);

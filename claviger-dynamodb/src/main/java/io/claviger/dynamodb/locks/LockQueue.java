@@ -1,8 +1,5 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.engine.Rejection;
-import io.claviger.engine.Event;
-import io.claviger.spi.Refusals;
 import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
@@ -14,7 +11,10 @@ import io.claviger.dynamodb.items.StoredGrant;
 import io.claviger.dynamodb.items.View;
 import io.claviger.dynamodb.items.Write;
 import io.claviger.dynamodb.locks.ReturnedGrants.Cause;
+import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
+import io.claviger.engine.Rejection;
+import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.util.ArrayList;
@@ -421,8 +421,8 @@ final class LockQueue {
         if (head.isTry() && waiting.remove(head)) {
             head.fail(
                     failed.kind() == Outcome.Kind.PERHAPS_DONE
-                            ? new IndeterminateException("no answer whether '" + name
-                                    + "' was granted; if it was, it is given back: " + failed.message())
+                            ? new IndeterminateException("it is unknown whether '" + name
+                                    + "' was granted; if it was, it is released: " + failed.message())
                             : unavailable(failed.message()));
         }
     }

@@ -39,7 +39,7 @@ final class TokenDraw {
     void begin() {
         if (lease.leftNanos() <= lease.leaseNanos() / 2) {
             then.accept(Optional.of(new UnavailableException(
-                    "no token for '" + lease.name() + "', so its lock is given back: " + trouble)));
+                    "no token for '" + lease.name() + "', so its lock is released: " + trouble)));
             return;
         }
         Write write = backend.layout().drawToken(item, lease.key());

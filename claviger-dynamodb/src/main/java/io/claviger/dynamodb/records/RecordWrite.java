@@ -206,7 +206,7 @@ public final class RecordWrite {
             return true;
         }
         fail(new IndeterminateException(
-                "'" + key + "' was perhaps written: the answer was lost, and others have written since"));
+                "'" + key + "' was perhaps written: the response was lost, and others have written since"));
         return false;
     }
 

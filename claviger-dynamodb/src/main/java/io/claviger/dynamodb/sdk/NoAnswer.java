@@ -1,6 +1,5 @@
 package io.claviger.dynamodb.sdk;
 
-import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.util.Optional;
@@ -59,7 +58,7 @@ public final class NoAnswer {
         if (cause instanceof UnknownHostException) {
             return Optional.of("there is no host of the name " + message.split(":", 2)[0]);
         } else if (isLate(cause)) {
-            return Optional.of("the time for it is over");
+            return Optional.of("the request timed out");
         } else if (cause instanceof TimeoutException) {
             return Optional.of(
                     "no connection in time; finding its host may take too long, or too many requests are under way");

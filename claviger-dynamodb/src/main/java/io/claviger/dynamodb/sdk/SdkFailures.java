@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Set;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
-import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 
@@ -60,7 +59,7 @@ public final class SdkFailures {
         } else if (isClosed(failure)) {
             return new Outcome.Failed(Kind.HOPELESS, "the client of DynamoDB is closed");
         }
-        return new Outcome.Failed(Kind.PERHAPS_DONE, "no answer from " + place + ": " + NoAnswer.reason(failure));
+        return new Outcome.Failed(Kind.PERHAPS_DONE, "no response from " + place + ": " + NoAnswer.reason(failure));
     }
 
     private static Outcome.Failed answered(AwsServiceException answer, String place) {
@@ -75,7 +74,7 @@ public final class SdkFailures {
         } else if (answer.isThrottlingException() || CONFLICTS.contains(code)) {
             // An earlier attempt may have taken effect although its response was lost.
             Kind kind = attempts(answer) > 1 ? Kind.PERHAPS_DONE : Kind.NOT_DONE;
-            return new Outcome.Failed(kind, place + " is asked for more than it allows (" + code + ")");
+            return new Outcome.Failed(kind, place + " throttles requests (" + code + ")");
         } else if (answer.statusCode() >= 500 && answer.statusCode() < NO_STATUS) {
             String how = given.isEmpty() ? "HTTP status " + answer.statusCode() : given;
             return new Outcome.Failed(Kind.PERHAPS_DONE, place + " is in trouble: " + how);

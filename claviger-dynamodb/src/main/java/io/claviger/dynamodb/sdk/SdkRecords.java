@@ -123,7 +123,7 @@ public final class SdkRecords implements RecordTable {
         }
         return new Outcome.Failed(
                 repeated ? Outcome.Kind.PERHAPS_DONE : Outcome.Kind.NOT_DONE,
-                "the table '" + table + "' is asked for too much at once (" + code + ")");
+                "the table '" + table + "' gets too many requests at once (" + code + ")");
     }
 
     @Override

@@ -83,16 +83,16 @@ class SdkFailuresTest {
     void throttledRequestWasNotDoneUnlessAnEarlierAttemptMayHaveBeen() {
         DynamoDbException.Builder once = answer(400, "ProvisionedThroughputExceededException", "too much");
         once.numAttempts(1);
-        assertFailure(once.build(), Kind.NOT_DONE, "asked for more than it allows");
+        assertFailure(once.build(), Kind.NOT_DONE, "throttles requests");
         DynamoDbException.Builder thrice = answer(400, "ThrottlingException", "too much");
         thrice.numAttempts(3);
-        assertFailure(thrice.build(), Kind.PERHAPS_DONE, "asked for more than it allows");
+        assertFailure(thrice.build(), Kind.PERHAPS_DONE, "throttles requests");
         ProvisionedThroughputExceededException.Builder typed = ProvisionedThroughputExceededException.builder();
         typed.awsErrorDetails(AwsErrorDetails.builder()
                 .errorCode("ProvisionedThroughputExceededException")
                 .errorMessage("too much")
                 .build());
-        assertFailure(typed.build(), Kind.NOT_DONE, "asked for more than it allows");
+        assertFailure(typed.build(), Kind.NOT_DONE, "throttles requests");
     }
 
     @Test
@@ -130,13 +130,13 @@ class SdkFailuresTest {
         assertFailure(
                 SdkClientException.create("Unable to execute HTTP request: connection reset"),
                 Kind.PERHAPS_DONE,
-                "no answer from the table 'locks'",
+                "no response from the table 'locks'",
                 "connection reset");
         assertFailure(
                 ApiCallTimeoutException.create(1_000),
                 Kind.PERHAPS_DONE,
-                "no answer from the table 'locks'",
-                "the time for it is over");
+                "no response from the table 'locks'",
+                "the request timed out");
     }
 
     @Test
@@ -147,26 +147,26 @@ class SdkFailuresTest {
                         "Acquire operation took longer\nIf the above", new TimeoutException("Acquire operation")));
         assertThat(failed(slow).message())
                 .isEqualTo(
-                        "no answer from the table 'locks': no connection in time; finding its host may take too long, or too "
+                        "no response from the table 'locks': no connection in time; finding its host may take too long, or too "
                                 + "many requests are under way");
         assertThat(failed(SdkClientException.create("x", new ConnectException("Connection refused: /127.0.0.1:1")))
                         .message())
-                .isEqualTo("no answer from the table 'locks': no connection: Connection refused: 127.0.0.1:1");
+                .isEqualTo("no response from the table 'locks': no connection: Connection refused: 127.0.0.1:1");
         assertThat(failed(SdkClientException.create("x", new SSLException("not an SSL/TLS record")))
                         .message())
                 .isEqualTo(
-                        "no answer from the table 'locks': no TLS with it: not an SSL/TLS record; an endpoint without TLS begins "
+                        "no response from the table 'locks': no TLS with it: not an SSL/TLS record; an endpoint without TLS begins "
                                 + "with http://, not https://");
         assertThat(failed(SdkClientException.create(
                                 "x",
                                 new IOException(
                                         "The connection was closed during the request. The request will usually")))
                         .message())
-                .isEqualTo("no answer from the table 'locks': the connection was closed before it came");
+                .isEqualTo("no response from the table 'locks': the connection was closed before it came");
         assertThat(failed(SdkClientException.create("Unable to execute HTTP request: " + "odd ".repeat(99)
                                 + "\nand more (SDK Attempt Count: 3)"))
                         .message())
-                .startsWith("no answer from the table 'locks': odd odd")
+                .startsWith("no response from the table 'locks': odd odd")
                 .endsWith("…")
                 .hasSizeLessThan(250);
     }
@@ -294,7 +294,7 @@ class SdkFailuresTest {
             assertThat(NoAnswer.isOfNetty(failure)).isTrue();
             assertThat(failed(failure))
                     .isEqualTo(new Outcome.Failed(
-                            Kind.PERHAPS_DONE, "no answer from the table 'locks': the connection failed"));
+                            Kind.PERHAPS_DONE, "no response from the table 'locks': the connection failed"));
         }
         assertThat(NoAnswer.isOfNetty(new IOException("reset"))).isFalse();
     }

@@ -55,7 +55,7 @@ class HistoryTest {
         HistoryEvent event = all().get(0);
         assertThat(event.kind()).isEqualTo(Kind.UNLOCKED);
         assertThat(HistoryTask.text(event))
-                .isEqualTo("Taken back 'a': ada@db1 pid 12 claviger run backup, held for 90 s, by maria on bastion");
+                .isEqualTo("Revoked 'a': ada@db1 pid 12 claviger run backup, held for 90 s, by maria on bastion");
     }
 
     @Test

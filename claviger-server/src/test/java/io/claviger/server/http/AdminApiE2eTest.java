@@ -149,7 +149,7 @@ class AdminApiE2eTest {
         JsonObject free = get("/api/v1/lock?name=a");
         assertThat(free.get("in_use").getAsBoolean()).isFalse();
         JsonObject event = free.getAsJsonArray("events").get(0).getAsJsonObject();
-        assertThat(event.get("title").getAsString()).isEqualTo("Taken back");
+        assertThat(event.get("title").getAsString()).isEqualTo("Revoked");
         assertThat(event.get("detail").getAsString()).isEqualTo("by the console at 127.0.0.1");
     }
 

@@ -201,7 +201,7 @@ class LdlmClientE2eTest {
             assertThat(right.lock("x").isLocked()).isTrue();
             assertThatThrownBy(() -> wrong.lock("x"))
                     .isInstanceOf(LdlmRefusedException.class)
-                    .hasMessageContaining("does not let this client in: invalid credentials");
+                    .hasMessageContaining("refuses this client: invalid credentials");
             assertThatThrownBy(() -> none.unlock("x", "k"))
                     .isInstanceOf(LdlmRefusedException.class)
                     .hasMessageContaining("missing credentials");

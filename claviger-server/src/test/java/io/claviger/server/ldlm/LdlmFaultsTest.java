@@ -137,7 +137,7 @@ class LdlmFaultsTest {
         try (LdlmClient own = builder().rpcDeadline(Duration.ofMillis(200)).connect()) {
             assertThatThrownBy(() -> own.tryLock("x"))
                     .isInstanceOf(LdlmUnavailableException.class)
-                    .hasMessageContaining("no answer within PT0.2S");
+                    .hasMessageContaining("no response within PT0.2S");
         }
     }
 
