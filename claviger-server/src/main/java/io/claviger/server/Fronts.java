@@ -9,6 +9,7 @@ import io.claviger.server.history.History;
 import io.claviger.server.http.HttpFront;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.metrics.MeasuredSequencer;
+import io.claviger.server.net.BindFailure;
 import io.claviger.server.net.Front;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
@@ -28,7 +29,6 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
@@ -204,15 +204,16 @@ final class Fronts implements Service {
     }
 
     private static ServerStartException startFailure(String cannot, IOException failed) {
-        String message = failed.getMessage() == null ? failed.getClass().getSimpleName() : failed.getMessage();
-        String lower = message.toLowerCase(Locale.ROOT);
-        if (lower.contains("already in use")) {
-            return new ServerStartException(Reason.ADDRESS_IN_USE, cannot + "address already in use", failed);
-        }
-        if (lower.contains("permission denied")) {
-            return new ServerStartException(Reason.PERMISSION_DENIED, cannot + "permission denied", failed);
-        }
-        return new ServerStartException(
-                Reason.OTHER, cannot + message.lines().findFirst().orElse(""), failed);
+        return switch (BindFailure.of(failed)) {
+            case ADDRESS_IN_USE ->
+                new ServerStartException(Reason.ADDRESS_IN_USE, cannot + "address already in use", failed);
+            case PERMISSION_DENIED ->
+                new ServerStartException(Reason.PERMISSION_DENIED, cannot + "permission denied", failed);
+            case OTHER -> {
+                String message = failed.getMessage() == null ? failed.getClass().getSimpleName() : failed.getMessage();
+                yield new ServerStartException(
+                        Reason.OTHER, cannot + message.lines().findFirst().orElse(""), failed);
+            }
+        };
     }
 }

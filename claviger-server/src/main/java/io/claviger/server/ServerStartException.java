@@ -1,8 +1,8 @@
 package io.claviger.server;
 
 import io.claviger.server.log.DamagedLogException;
+import io.claviger.server.log.ExplainedException;
 import java.io.IOException;
-import java.net.BindException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -55,6 +55,9 @@ public final class ServerStartException extends Exception {
      */
     private static String describe(IOException failed) {
         String message = String.valueOf(failed.getMessage());
+        if (failed instanceof ExplainedException) {
+            return message;
+        }
         if (failed instanceof DamagedLogException) {
             return message + ". Restore a backup of the data directory";
         }
@@ -67,8 +70,6 @@ public final class ServerStartException extends Exception {
         if (failed instanceof FileSystemException file && file.getReason() == null) {
             return "the data directory cannot be used: " + failed.getClass().getSimpleName() + " " + message;
         }
-        // The messages of the operating system name no file.
-        boolean isComplete = message.contains("/") || failed.getCause() instanceof BindException;
-        return isComplete ? message : "the data directory cannot be used: " + message;
+        return "the data directory cannot be used: " + message;
     }
 }

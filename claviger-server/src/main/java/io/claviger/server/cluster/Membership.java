@@ -7,6 +7,7 @@ import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.log.ClusterDirectory;
+import io.claviger.server.log.ExplainedException;
 import io.claviger.server.raft.Member;
 import io.claviger.server.security.RareMessage;
 import io.claviger.wire.Request;
@@ -108,7 +109,7 @@ final class Membership implements ClusterControl {
         }
         String host = config.address().host();
         if (!InetAddress.getByName(host).isLoopbackAddress()) {
-            throw new IOException("node " + config.node() + " is at " + host
+            throw new ExplainedException("node " + config.node() + " is at " + host
                     + ", and nodes on several machines need certificates: --node-ca, --tls-cert and --tls-key");
         }
         return null;

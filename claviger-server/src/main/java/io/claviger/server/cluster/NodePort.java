@@ -3,6 +3,7 @@ package io.claviger.server.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.ServerAddress;
+import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.raft.Environment;
 import io.claviger.server.raft.Member;
@@ -31,7 +32,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -147,9 +147,9 @@ final class NodePort implements Environment.Network {
                 .bind(resolve(address))
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            String reason = reason(bound.cause());
-            throw new IOException(
-                    "this node cannot listen for other nodes on " + address + ": " + reason, new BindException(reason));
+            throw new ExplainedException(
+                    "this node cannot listen for other nodes on " + address + ": " + reason(bound.cause()),
+                    bound.cause());
         }
         channels.add(bound.channel());
     }

@@ -1,6 +1,7 @@
 package io.claviger.server.cluster;
 
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.log.ExplainedException;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
 import io.netty.handler.ssl.ClientAuth;
@@ -41,7 +42,7 @@ record NodeTls(SslContext accept, SslContext connect) {
                             .protocols(PROTOCOLS)
                             .build());
         } catch (BadSecurityFileException unusable) {
-            throw new IOException(unusable.getMessage(), unusable);
+            throw new ExplainedException(String.valueOf(unusable.getMessage()), unusable);
         }
     }
 }

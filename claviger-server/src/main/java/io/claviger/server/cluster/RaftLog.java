@@ -5,6 +5,7 @@ import io.claviger.engine.CorruptDataException;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.log.DamagedLogException;
+import io.claviger.server.log.ExplainedException;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.net.Transport;
 import io.claviger.server.raft.Environment;
@@ -149,7 +150,7 @@ final class RaftLog implements ReplicatedLog {
         try {
             return new NodeDisk(directory, state, snapshotBytes, this::run, new JournalEvents());
         } catch (DamagedLogException | CorruptDataException damaged) {
-            throw new IOException(damaged.getMessage() + ". " + replaceAdvice(), damaged);
+            throw new ExplainedException(damaged.getMessage() + ". " + replaceAdvice(), damaged);
         }
     }
 
@@ -290,7 +291,7 @@ final class RaftLog implements ReplicatedLog {
      */
     void resume(UUID group) throws IOException {
         if (raft.isNew()) {
-            throw new IOException("the journal of this node is missing. " + replaceAdvice());
+            throw new ExplainedException("the journal of this node is missing. " + replaceAdvice());
         }
         open(group);
     }

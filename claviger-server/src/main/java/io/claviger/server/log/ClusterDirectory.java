@@ -37,7 +37,7 @@ public final class ClusterDirectory implements Closeable {
             Properties known = DirectoryFormat.properties(disk, directory);
             String owner = known.getProperty("node", node);
             if (!owner.equals(node)) {
-                throw new IOException(directory + " belongs to node '" + owner + "', not to '" + node
+                throw new ExplainedException(directory + " belongs to node '" + owner + "', not to '" + node
                         + "'. Choose another directory, or start node " + owner + ".");
             }
             peer = known.getProperty(
@@ -75,7 +75,7 @@ public final class ClusterDirectory implements Closeable {
      */
     public synchronized void agree(UUID joined) throws IOException {
         if (group.isPresent() && !group.get().equals(joined)) {
-            throw new IOException(
+            throw new ExplainedException(
                     "node '" + node + "' belongs to another cluster. To use it here, delete " + directory);
         }
         if (group.isEmpty()) {

@@ -35,12 +35,13 @@ final class DirectoryFormat {
         if (names.contains(FILE)) {
             String node = read(disk, directory.resolve(FILE)).getProperty(NODE);
             if (node != null) {
-                throw new IOException(directory + " belongs to node '" + node + "' of a cluster. Start it with --node "
-                        + node + " and --cluster, or choose another directory.");
+                throw new ExplainedException(
+                        directory + " belongs to node '" + node + "' of a cluster. Start it with --node " + node
+                                + " and --cluster, or choose another directory.");
             }
         } else if (names.contains(data)) {
-            throw new IOException(directory + " is not a data directory of Claviger: it has a folder '" + data
-                    + "', but no " + FILE + ". Choose another directory.");
+            throw new ExplainedException(directory + " is not a data directory of Claviger: it has a folder '"
+                    + data + "', but no " + FILE + ". Choose another directory.");
         } else {
             write(disk, directory, VERSION);
         }
@@ -82,11 +83,11 @@ final class DirectoryFormat {
         }
         String format = properties.getProperty(FORMAT, "missing");
         if (format.equals(RESTORING)) {
-            throw new IOException(
+            throw new ExplainedException(
                     file.getParent() + " contains an incomplete restore. Delete its files, and restore again.");
         }
         if (!format.equals(VERSION)) {
-            throw new IOException(
+            throw new ExplainedException(
                     file + ": the format is " + format + ", but this version of Claviger reads only format " + VERSION
                             + ". Start the version that wrote the directory.");
         }

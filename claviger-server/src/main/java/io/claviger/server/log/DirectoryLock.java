@@ -74,7 +74,7 @@ final class DirectoryLock implements Closeable {
 
     private static IOException inUse(Path directory, String pid) {
         String process = pid.matches("\\d+") ? " (process " + pid + ")" : "";
-        return new IOException("the data directory " + directory + " is in use by another server" + process
+        return new ExplainedException("the data directory " + directory + " is in use by another server" + process
                 + ". Stop that server, or choose another directory.");
     }
 

@@ -97,7 +97,7 @@ final class SessionMode implements LineHandler {
         byte[] id = request.bytes(Param.ID);
         String fault = fault(request, id);
         if (fault != null) {
-            boolean echo = id.length != 0 && !fault.equals("invalid id");
+            boolean echo = id.length != 0 && !isTooLong(id);
             inOrder(() -> {
                 if (echo) {
                     refuse(fault, id);
@@ -124,7 +124,7 @@ final class SessionMode implements LineHandler {
     }
 
     private @Nullable String fault(Request request, byte[] id) {
-        if (id.length > TextLimits.MAX_ID && codePoints(id) > TextLimits.MAX_ID) {
+        if (isTooLong(id)) {
             return "invalid id";
         }
         if (request.form() == Form.MALFORMED) {
@@ -135,6 +135,10 @@ final class SessionMode implements LineHandler {
         }
         boolean duplicate = request.action() != Action.CANCEL && !pendingById.isEmpty() && pending(id) != null;
         return duplicate ? "duplicate id" : null;
+    }
+
+    private static boolean isTooLong(byte[] id) {
+        return id.length > TextLimits.MAX_ID && codePoints(id) > TextLimits.MAX_ID;
     }
 
     private void act(Request request, byte[] id) throws Refusal {
