@@ -210,7 +210,7 @@ class LdlmServerE2eTest {
                     .isEqualTo(new Program.Result(
                             1,
                             "",
-                            PROGRAM + "the gRPC front cannot listen on " + address + ": address already in use\n"));
+                            PROGRAM + "cannot open the gRPC listener on " + address + ": address already in use\n"));
         }
         assertThat(socket).doesNotExist();
     }
@@ -223,7 +223,7 @@ class LdlmServerE2eTest {
                 "-l x:y | --listen_address: 'x:y' is not an address such as localhost:3144 or :3144",
                 "-l :70000 | --listen_address: ':70000' is not an address such as localhost:3144 or :3144",
                 "-r localhost | --rest_listen_address: 'localhost' is not an address such as localhost:3144 or :3144",
-                "-v error -l " + UnknownHost.NAME + ":1 | the gRPC front cannot listen on " + UnknownHost.NAME
+                "-v error -l " + UnknownHost.NAME + ":1 | cannot open the gRPC listener on " + UnknownHost.NAME
                         + ":1: unknown host",
                 "--tls_key k | --tls_cert and --tls_key need each other",
                 "--tls_cert c | --tls_cert and --tls_key need each other",
@@ -231,7 +231,7 @@ class LdlmServerE2eTest {
                 "--client_cert_verify | --client_cert_verify and --client_ca need --tls_cert and --tls_key",
                 "--client_ca ca | --client_cert_verify and --client_ca need --tls_cert and --tls_key",
                 "--password_file /no/p | password file /no/p: no such file",
-                "--ipc_socket_file /no/s | the socket /no/s cannot be made: there is no such folder"
+                "--ipc_socket_file /no/s | the socket /no/s cannot be created: there is no such directory"
             })
     void cannotStart_isOneLine(String args, String message) throws Exception {
         assertThat(start(Map.of(), args.split(" ")).await())

@@ -174,7 +174,7 @@ final class Fronts implements Service {
      * @throws ServerStartException if the address cannot be used
      */
     static void listen(String front, ListenAddress where, Listening listening) throws ServerStartException {
-        String cannot = "the " + front + " front cannot listen on " + where + ": ";
+        String cannot = "cannot open the " + front + " listener on " + where + ": ";
         try {
             listening.on(resolve(where));
         } catch (UnknownHostException unknown) {

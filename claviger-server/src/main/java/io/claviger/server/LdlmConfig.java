@@ -40,9 +40,9 @@ public record LdlmConfig(
      */
     public LdlmConfig {
         atLeast(SECOND, leaseAfterRestart, "the lock timeout after a restart");
-        atLeast(SECOND, restSessionIdle, "the idle time of a REST session");
-        atLeast(SECOND, keepAliveEvery, "the time between signs of life");
-        atLeast(MILLISECOND, keepAliveWithin, "the time for a sign of life");
+        atLeast(SECOND, restSessionIdle, "the idle timeout of a REST session");
+        atLeast(SECOND, keepAliveEvery, "the keepalive interval");
+        atLeast(MILLISECOND, keepAliveWithin, "the keepalive timeout");
     }
 
     /**

@@ -40,7 +40,7 @@ class ClavigerServerTest {
                     .isInstanceOfSatisfying(
                             ServerStartException.class,
                             failed -> assertThat(failed.reason()).isEqualTo(ServerStartException.Reason.ADDRESS_IN_USE))
-                    .hasMessage("the text front cannot listen on 127.0.0.1:" + port + ": address already in use");
+                    .hasMessage("cannot open the text listener on 127.0.0.1:" + port + ": address already in use");
             // The thread of the failed server ends a little later.
             TestWait.until(() -> serverThreads() <= threads);
         }
@@ -50,7 +50,7 @@ class ClavigerServerTest {
     void anUnknownHostIsSaidInOneLine() {
         assertThatThrownBy(() -> ClavigerServer.start(config(UnknownHost.NAME, 7654)))
                 .isInstanceOf(ServerStartException.class)
-                .hasMessage("the text front cannot listen on " + UnknownHost.NAME + ":7654: unknown host");
+                .hasMessage("cannot open the text listener on " + UnknownHost.NAME + ":7654: unknown host");
     }
 
     @Test
@@ -60,7 +60,7 @@ class ClavigerServerTest {
                 .isNotEqualTo("root");
         assertThatThrownBy(() -> ClavigerServer.start(config("127.0.0.1", 1)))
                 .isInstanceOf(ServerStartException.class)
-                .hasMessage("the text front cannot listen on 127.0.0.1:1: permission denied");
+                .hasMessage("cannot open the text listener on 127.0.0.1:1: permission denied");
     }
 
     @Test
@@ -105,7 +105,7 @@ class ClavigerServerTest {
                 .isInstanceOfSatisfying(
                         ServerStartException.class,
                         failed -> assertThat(failed.reason()).isEqualTo(ServerStartException.Reason.SOCKET_UNUSABLE))
-                .hasMessage("the socket " + file + " exists and is no socket");
+                .hasMessage("the socket " + file + " exists and is not a socket");
         assertThat(file).hasContent("precious");
     }
 

@@ -221,7 +221,7 @@ public final class ClusterNode implements Closeable {
         return entries.members().stream()
                 .filter(each -> each.peer().equals(peer))
                 .findFirst()
-                .orElseThrow(() -> new IOException("the leader " + peer + " is no member"));
+                .orElseThrow(() -> new IOException("the leader " + peer + " is not a member"));
     }
 
     /**

@@ -204,7 +204,7 @@ final class Membership implements ClusterControl {
                 return createCluster();
             }
         } catch (IOException | RuntimeException notYet) {
-            tell("The cluster cannot be founded yet: " + notYet.getMessage());
+            tell("The cluster cannot be bootstrapped yet: " + notYet.getMessage());
         }
         return false;
     }
@@ -212,7 +212,7 @@ final class Membership implements ClusterControl {
     private boolean createCluster() throws IOException {
         entries.found(newGroup, config.address());
         directory.agree(newGroup);
-        log.info("This node has founded the cluster");
+        log.info("This node has bootstrapped the cluster");
         return true;
     }
 
@@ -224,7 +224,7 @@ final class Membership implements ClusterControl {
     private Optional<String> creator(List<Card> cards) throws IOException {
         if (cards.stream().anyMatch(Card::isInGroup)) {
             if (++waited > PATIENCE) {
-                tell("This node is new, and the cluster exists. To let it in, run: claviger cluster replace "
+                tell("This node is new, and the cluster exists. To add it as a member, run: claviger cluster replace "
                         + config.node());
             }
             return Optional.empty();
@@ -317,7 +317,7 @@ final class Membership implements ClusterControl {
             if (card.isInGroup() && !isInThisCluster(card)) {
                 role = "belongs to another cluster";
             } else if (!card.peer().equals(member.peer())) {
-                role = "has no data. Let it in: claviger cluster replace " + member.node();
+                role = "has no data. Add it again: claviger cluster replace " + member.node();
             }
         } catch (IOException gone) {
             role = "does not answer";
@@ -390,7 +390,7 @@ final class Membership implements ClusterControl {
             Optional<Member> former =
                     known.stream().filter(member -> member.node().equals(node)).findFirst();
             if (former.isEmpty() && address.isEmpty()) {
-                return "there is no node '" + node + "'; to add a new one, say: claviger cluster add " + node
+                return "there is no node '" + node + "'; to add a new one, run: claviger cluster add " + node
                         + "=HOST:PORT";
             }
             ServerAddress where = address.isEmpty()

@@ -166,7 +166,7 @@ final class NodeDisk implements Environment.Disk {
                 ByteBuffer snapshot = copyTo(outgoing, confirmed);
                 loop.execute(() -> result.accept(snapshot));
             } catch (IOException | RuntimeException | OutOfMemoryError failure) {
-                log.warn("Cannot make a snapshot for another node", failure);
+                log.warn("Cannot create a snapshot for another node", failure);
                 CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS, loop)
                         .execute(() -> result.accept(ByteBuffer.allocate(0)));
             }

@@ -243,7 +243,7 @@ final class NodePort implements Environment.Network {
             try {
                 write(channel, ANSWER, answers.apply(question).getBytes(UTF_8));
             } catch (RuntimeException malformed) {
-                log.debug("A question cannot be answered", malformed);
+                log.debug("A query of another node failed", malformed);
                 channel.close();
             }
         }
@@ -258,7 +258,7 @@ final class NodePort implements Environment.Network {
                 accepted.put(peer, ctx.channel());
                 strangers.remove(ctx.channel());
             } else {
-                log.debug("Refused a member of another group, or one that means another node");
+                log.debug("Refused a node of another cluster, or one that expects another node at this address");
                 ctx.close();
             }
         }

@@ -100,7 +100,7 @@ final class LogEntry {
         while (in.hasRemaining()) {
             int length = new ByteReader(in).remaining() < Integer.BYTES ? -1 : in.getInt();
             if (length < 0 || length > in.remaining()) {
-                throw new CorruptDataException("a cut log entry");
+                throw new CorruptDataException("a truncated log entry");
             }
             byte[] command = new byte[length];
             in.get(command);

@@ -400,7 +400,7 @@ public final class ReplicatedSequencer implements Sequencer {
                             run(() -> answer(question, answer), answer);
                         } else {
                             answer.completeExceptionally(
-                                    new RejectedExecutionException("this server may not lead any more", failure));
+                                    new RejectedExecutionException("this server may no longer be the leader", failure));
                         }
                     });
                 },
@@ -414,7 +414,7 @@ public final class ReplicatedSequencer implements Sequencer {
             machine.showAt(clock.peekNanos());
             found = question.apply(machine);
         } catch (RuntimeException | Error broken) {
-            log.error("A question failed", broken);
+            log.error("A query failed", broken);
             answer.completeExceptionally(broken);
             return;
         }

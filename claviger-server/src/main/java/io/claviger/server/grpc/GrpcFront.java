@@ -129,7 +129,7 @@ public final class GrpcFront implements Front {
     public InetSocketAddress address() {
         InetSocketAddress bound = address;
         if (bound == null) {
-            throw new IllegalStateException("the gRPC front is not open");
+            throw new IllegalStateException("the gRPC listener is not open");
         }
         return bound;
     }

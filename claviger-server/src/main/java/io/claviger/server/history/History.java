@@ -98,7 +98,7 @@ public final class History implements EngineObserver {
     private String detail(EndedGrant grant) {
         return switch (grant.cause()) {
             case RELEASED -> "";
-            case HANDED_OFF -> "handed over to another client";
+            case HANDED_OFF -> "handed off to another client";
             case SESSION_CLOSED -> "the client closed its session";
             case SESSION_EXPIRED -> "the client sent no heartbeat";
             case LEASE_EXPIRED -> "its lease was not renewed in time";

@@ -163,7 +163,7 @@ public final class HttpFront implements Front {
     public InetSocketAddress address() {
         InetSocketAddress bound = address;
         if (bound == null) {
-            throw new IllegalStateException("the HTTP front is not open");
+            throw new IllegalStateException("the HTTP listener is not open");
         }
         return bound;
     }
@@ -191,7 +191,7 @@ public final class HttpFront implements Front {
         try {
             web.join().app().stop();
         } catch (RuntimeException failed) {
-            log.warn("The HTTP front did not stop in order: {}", failed.getMessage());
+            log.warn("The HTTP listener did not stop cleanly: {}", failed.getMessage());
         }
     }
 }

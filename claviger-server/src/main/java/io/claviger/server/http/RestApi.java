@@ -200,7 +200,7 @@ final class RestApi {
                 return;
             }
             if (Content.Chunk.isFailure(chunk)) {
-                body.completeExceptionally(new BadBodyException("the body broke off"));
+                body.completeExceptionally(new BadBodyException("the body is truncated"));
                 return;
             }
             read.writeBytes(BufferUtil.toArray(chunk.getByteBuffer()));

@@ -67,7 +67,7 @@ final class LdlmAnswers {
         if (!(answer instanceof Event.Rejected rejected)) {
             return error(
                     ErrorCode.Unknown,
-                    "an unexpected answer: " + answer.getClass().getSimpleName());
+                    "an unexpected response: " + answer.getClass().getSimpleName());
         }
         return switch (rejected.reason()) {
             case CAPACITY_MISMATCH -> SIZE_MISMATCH;

@@ -40,7 +40,7 @@ final class DirectoryFormat {
                                 + " and --cluster, or choose another directory.");
             }
         } else if (names.contains(data)) {
-            throw new ExplainedException(directory + " is not a data directory of Claviger: it has a folder '"
+            throw new ExplainedException(directory + " is not a data directory of Claviger: it has a subdirectory '"
                     + data + "', but no " + FILE + ". Choose another directory.");
         } else {
             write(disk, directory, VERSION);

@@ -140,7 +140,7 @@ public final class FileLog implements ReplicatedLog {
             }
         };
         if (!readOnly.list(directory).contains(LOG)) {
-            throw new IOException(directory + " is no data directory of a server");
+            throw new IOException(directory + " is not a data directory of a server");
         }
         DirectoryFormat.check(readOnly, directory, LOG);
         read(readOnly, directory, target);

@@ -78,7 +78,7 @@ public final class Backlog {
     private void close(Part part) {
         if (closing.isDue()) {
             log.warn(
-                    "Unfinished requests and unread answers take more than {} bytes. The connection of {} is closed, which has {} of them",
+                    "Unfinished requests and unread responses take more than {} bytes. The connection of {} is closed, which has {} of them",
                     most,
                     part.client,
                     part.bytes);

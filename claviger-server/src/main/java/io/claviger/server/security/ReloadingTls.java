@@ -66,7 +66,7 @@ final class ReloadingTls {
         try {
             lookOnce();
         } catch (RuntimeException broken) {
-            log.error("TLS files cannot be looked at", broken);
+            log.error("The TLS files cannot be checked for changes", broken);
         }
     }
 

@@ -167,7 +167,7 @@ public final class Security {
          */
         public Security build() {
             if ((clientCa != null || clientsOfSystem) && certificate == null) {
-                throw new IllegalArgumentException("client certificates can be asked for with TLS only");
+                throw new IllegalArgumentException("client certificates need TLS");
             }
             return new Security(this);
         }

@@ -71,7 +71,7 @@ record TlsContexts(SslContext text, SslContext grpc, X509Certificate certificate
             system.init((KeyStore) null);
             return system;
         } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("every Java runtime has authorities that it trusts", missing);
+            throw new IllegalStateException("every Java runtime has CAs that it trusts", missing);
         }
     }
 

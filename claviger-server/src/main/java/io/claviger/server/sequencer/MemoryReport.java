@@ -31,7 +31,8 @@ public final class MemoryReport {
                     machine.recordCount(),
                     machine.sessions().stream()
                             .max(Comparator.comparingInt(SessionView::claims))
-                            .map(most -> "Most locks and waiters has " + most.label() + ": " + most.claims())
+                            .map(most -> "The client with the most locks and waiters is " + most.label() + ", with "
+                                    + most.claims())
                             .orElse(""));
         }
     }

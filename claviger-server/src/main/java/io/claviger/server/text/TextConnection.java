@@ -271,7 +271,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         }
         if (stalled) {
             stallTimer = after(
-                    TextLimits.MAX_UNREAD_MILLIS, TimeUnit.MILLISECONDS, () -> drop("it does not read its answers"));
+                    TextLimits.MAX_UNREAD_MILLIS, TimeUnit.MILLISECONDS, () -> drop("it does not read its responses"));
             ctx.channel().config().setAutoRead(false);
         } else if (!ending) {
             resume();

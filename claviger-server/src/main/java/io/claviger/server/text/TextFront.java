@@ -128,7 +128,7 @@ public final class TextFront implements Front {
     public InetSocketAddress address() {
         Channel open = listener;
         if (open == null) {
-            throw new IllegalStateException("the text front is not open");
+            throw new IllegalStateException("the text listener is not open");
         }
         return (InetSocketAddress) open.localAddress();
     }

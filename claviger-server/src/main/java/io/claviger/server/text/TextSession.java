@@ -138,7 +138,7 @@ final class TextSession {
             watched = false;
             long silentMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - progressNanos);
             if (unanswered() > 0 && silentMillis >= TextLimits.ANSWER_MILLIS) {
-                connection.outcomeUnknown("no answer within " + silentMillis + " ms");
+                connection.outcomeUnknown("no response within " + silentMillis + " ms");
             } else if (unanswered() > 0) {
                 watch(TextLimits.ANSWER_MILLIS - silentMillis);
             }

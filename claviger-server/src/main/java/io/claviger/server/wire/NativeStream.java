@@ -202,7 +202,7 @@ public final class NativeStream {
         state = State.OPENING;
         if (opening instanceof Request.Attach attach) {
             if (attach.attachment() < 2) {
-                throw new CorruptDataException("the first connection of a session has the attachment 1");
+                throw new CorruptDataException("the first connection of a session must have the connection epoch 1");
             }
             session = attach.session();
             attachment = attach.attachment();

@@ -71,12 +71,12 @@ final class SocketFile {
     static SocketFile create(Path wanted) throws SocketFileException {
         Path file = wanted.toAbsolutePath();
         if (file.getFileName() == null) {
-            throw SocketFileException.unusable(file + " is no name of a file");
+            throw SocketFileException.unusable(file + " is not a file name");
         }
         int bytes = file.toString().getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_PATH_BYTES) {
             // The socket could be created under a shorter path, but clients could not connect to it.
-            throw SocketFileException.unusable(file + " cannot be made: its path has " + bytes + " bytes, and "
+            throw SocketFileException.unusable(file + " cannot be created: its path has " + bytes + " bytes, and "
                     + MAX_PATH_BYTES + " are the most");
         }
         try {
@@ -88,7 +88,7 @@ final class SocketFile {
                 Files.deleteIfExists(folder);
             }
         } catch (IOException | UnsupportedOperationException failed) {
-            throw SocketFileException.unusable(file + " cannot be made: " + reason(failed));
+            throw SocketFileException.unusable(file + " cannot be created: " + reason(failed));
         }
     }
 
@@ -156,7 +156,7 @@ final class SocketFile {
             return;
         }
         if (!isSocket(file)) {
-            throw SocketFileException.unusable(file + " exists and is no socket");
+            throw SocketFileException.unusable(file + " exists and is not a socket");
         }
         if (isLive(file)) {
             throw SocketFileException.inUse(file + " is in use: a server answers on it");
@@ -232,7 +232,7 @@ final class SocketFile {
 
     private static String reason(Exception failed) {
         if (failed instanceof NoSuchFileException) {
-            return "there is no such folder";
+            return "there is no such directory";
         }
         if (failed instanceof AccessDeniedException) {
             return "permission denied";

@@ -46,7 +46,7 @@ function SignIn() {
 
 function Lost() {
   const wait = Math.ceil((state.lost.next - Date.now()) / 1000);
-  return html`<div class="banner" role="alert"><span>No answer from ${location.host} since ${clock(now())}.
+  return html`<div class="banner" role="alert"><span>No response from ${location.host} since ${clock(now())}.
     ${state.data && ' The data below is from then.'}${wait > 0 ? ` Next try in ${wait}\u00a0s.` : ' Trying again…'}</span>
     <button class="btn" onclick=${load}>Try now</button></div>`;
 }

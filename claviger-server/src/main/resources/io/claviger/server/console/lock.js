@@ -1,4 +1,4 @@
-// One lock: why clients wait, who is next, what happened before, and how to take the lock back.
+// One lock: why clients wait, who is next, what happened before, and how to revoke the lock.
 import {Command, Lease, Table, Who, url} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
@@ -22,8 +22,8 @@ function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
     const left = whole(holder.lease_left_seconds * 1000 - lasting(0));
     return `${plain(holder.client)} has ended, but --at-least keeps the lock for another ${left}${waits}`;
   }
-  if (holder.parked) return `The holder has handed this lock over, and no client has taken it yet${waits}`;
-  if (holder.revoked) return `This lock was taken back from ${plain(holder.client)}. It becomes free when the client has stopped${waits}`;
+  if (holder.parked) return `The holder has handed this lock off, and no client has adopted it yet${waits}`;
+  if (holder.revoked) return `This lock was revoked from ${plain(holder.client)}. It becomes free when the client has stopped${waits}`;
   if (lock.capacity > 1 && holder.permits < lock.capacity) {
     const taken = lock.capacity - lock.available;
     const all = isReadWrite(lock) ? many(taken, 'client holds this lock as a reader', 'clients hold this lock as readers')
@@ -138,7 +138,7 @@ async function stop({name, claim}) {
     dialog.problem = `${claim.client.program} does not hold the lock any more. Nothing has changed.`;
   } catch (failure) {
     dialog.problem = failure.status ? `The server refused: ${failure.message}.`
-      : 'No answer came. The lock was perhaps taken back: look at its state before you try again.';
+      : 'The server did not respond. The lock may have been revoked: check its state before you try again.';
     dialog.busy = false;
   }
   update();

@@ -28,7 +28,7 @@ function title({nodes}) {
 
 function Nodes({nodes}) {
   const role = node => node.leads ? 'Leader' : node.answers ? 'Follower'
-    : html`<span class="bad">No answer for ${whole(lasting(node.silent_seconds))}</span>`;
+    : html`<span class="bad">No response for ${whole(lasting(node.silent_seconds))}</span>`;
   return html`<section><h2>Nodes</h2>
     <${Table} columns=${[[''], ['', '40%'], ['w1', '30%'], ['', 112]]}
         head=${[['', 'Node'], ['', 'Role'], ['w1', 'Address'], ['num', 'Log entry']]}>

@@ -50,7 +50,7 @@ class GrpcFrontE2eTest {
                     ServerConfig.builder().textPort(0).grpcPort(port).build();
             assertThatThrownBy(() -> ClavigerServer.start(config))
                     .isInstanceOf(ServerStartException.class)
-                    .hasMessage("the gRPC front cannot listen on 127.0.0.1:" + port + ": address already in use");
+                    .hasMessage("cannot open the gRPC listener on 127.0.0.1:" + port + ": address already in use");
         }
     }
 

@@ -44,7 +44,7 @@ class HttpFrontE2eTest {
                     .isInstanceOfSatisfying(
                             ServerStartException.class,
                             refused -> assertThat(refused.reason()).isEqualTo(Reason.ADDRESS_IN_USE))
-                    .hasMessage("the HTTP front cannot listen on 127.0.0.1:" + port + ": address already in use");
+                    .hasMessage("cannot open the HTTP listener on 127.0.0.1:" + port + ": address already in use");
             assertThat(server.session().lock("a")).isNotEmpty();
         }
     }

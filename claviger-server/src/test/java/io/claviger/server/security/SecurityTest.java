@@ -44,9 +44,9 @@ class SecurityTest {
     void clientCertificatesGoWithTlsOnly() {
         assertThatThrownBy(() -> Security.builder().clientCa(FILE).build())
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("with TLS only");
+                .hasMessageContaining("client certificates need TLS");
         assertThatThrownBy(() -> Security.builder().clientCertificatesOfSystem().build())
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("with TLS only");
+                .hasMessageContaining("client certificates need TLS");
     }
 }

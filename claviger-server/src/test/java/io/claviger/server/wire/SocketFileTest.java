@@ -89,12 +89,12 @@ class SocketFileTest {
     @Test
     void whatIsNoSocket_isLeftAlone() throws Exception {
         Files.writeString(file, "precious");
-        assertThatThrownBy(() -> SocketFile.create(file)).hasMessage(file + " exists and is no socket");
+        assertThatThrownBy(() -> SocketFile.create(file)).hasMessage(file + " exists and is not a socket");
         assertThat(file).hasContent("precious");
         Path link = Files.createSymbolicLink(folder.resolve("link"), file);
-        assertThatThrownBy(() -> SocketFile.create(link)).hasMessage(link + " exists and is no socket");
+        assertThatThrownBy(() -> SocketFile.create(link)).hasMessage(link + " exists and is not a socket");
         Path directory = Files.createDirectory(folder.resolve("directory"));
-        assertThatThrownBy(() -> SocketFile.create(directory)).hasMessage(directory + " exists and is no socket");
+        assertThatThrownBy(() -> SocketFile.create(directory)).hasMessage(directory + " exists and is not a socket");
         assertThat(entries()).containsExactly("directory", "ldlm-ipc.sock", "link");
     }
 
@@ -102,7 +102,7 @@ class SocketFileTest {
     void linkToAStaleSocket_isNoSocketEither() throws Exception {
         leave(file);
         Path link = Files.createSymbolicLink(folder.resolve("link"), file);
-        assertThatThrownBy(() -> SocketFile.create(link)).hasMessage(link + " exists and is no socket");
+        assertThatThrownBy(() -> SocketFile.create(link)).hasMessage(link + " exists and is not a socket");
         assertThat(Files.exists(file, LinkOption.NOFOLLOW_LINKS)).isTrue();
     }
 
@@ -127,8 +127,8 @@ class SocketFileTest {
     void placesThatCannotBe_areNamed() {
         Path nowhere = folder.resolve("missing/socket");
         assertThatThrownBy(() -> SocketFile.create(nowhere))
-                .hasMessage(nowhere + " cannot be made: there is no such folder");
-        assertThatThrownBy(() -> SocketFile.create(Path.of("/"))).hasMessage("/ is no name of a file");
+                .hasMessage(nowhere + " cannot be created: there is no such directory");
+        assertThatThrownBy(() -> SocketFile.create(Path.of("/"))).hasMessage("/ is not a file name");
         Path tooLong = folder.resolve("x".repeat(200));
         assertThatThrownBy(() -> SocketFile.create(tooLong)).hasMessageEndingWith("and 107 are the most");
     }

@@ -43,7 +43,7 @@ class ConsoleFaultsE2eTest extends BrowserTest {
         int http = port("HTTP");
         server.close();
         Locator banner = page.getByRole(AriaRole.ALERT);
-        assertShows(banner, "No answer from 127.0.0.1");
+        assertShows(banner, "No response from 127.0.0.1");
         assertShows(main(), "db/migrate");
         shoot("lost");
         server = ClavigerServer.start(ServerConfig.builder()
