@@ -4,7 +4,6 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import java.util.Map;
@@ -24,8 +23,10 @@ class ClientArchitectureTest {
                 .should()
                 .beFreeOfCycles()
                 .check(new ClassFileImporter()
-                        .withImportOption(new ImportOption.DoNotIncludeTests())
-                        .importPackagesOf(RemoteConfig.class));
+                        .importUrl(RemoteConfig.class
+                                .getProtectionDomain()
+                                .getCodeSource()
+                                .getLocation()));
     }
 
     private static final class ByFile implements SliceAssignment {
