@@ -17,7 +17,8 @@
 
   <!-- The class archives take half a minute, so a distribution stays while its inputs and its files are the same. -->
   <target name="compare">
-    <!-- One file, because Ant would write a checksum beside each of several. -->
+    <!-- A checksum, because another jar with an older time would go unnoticed.
+         One file, because Ant would write a checksum beside each of several. -->
     <concat destfile="${project.build.directory}/inputs" binary="true">
       <resources refid="jars"/>
       <fileset refid="sources"/>

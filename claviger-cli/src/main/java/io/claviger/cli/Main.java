@@ -4,6 +4,8 @@ import io.claviger.cli.ldlm.LdlmLock;
 import io.claviger.cli.lynk.Lynk;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.output.Version;
+import io.claviger.cli.process.NetworkSettings;
+import io.claviger.cli.process.Supervisor;
 import io.claviger.cli.serve.LdlmServer;
 import io.claviger.cli.serve.TcpnetlockServer;
 import io.claviger.cli.tcpnetlock.TnlClient;
@@ -21,6 +23,8 @@ public final class Main {
 
     /** Runs the selected program and ends the JVM with its exit status. */
     public static void main(String[] args) {
+        Supervisor.connect(args);
+        NetworkSettings.apply();
         switch (System.getProperty(Version.NAME_PROPERTY, "claviger")) {
             case "tcpnetlock_do" -> TnlDo.main(args);
             case "tcpnetlock_client" -> TnlClient.main(args);

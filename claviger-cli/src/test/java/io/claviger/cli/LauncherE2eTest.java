@@ -124,6 +124,8 @@ class LauncherE2eTest {
         "ls, lock1, client.jsa",
         "serve, lock1, claviger.jsa",
         "table, lock1, claviger.jsa",
+        "--url serve ls, lock1, client.jsa",
+        "show serve, lock1, client.jsa",
         "ls --url=dynamodb:locks, lock1, claviger.jsa",
         "ls, dynamodb:locks, claviger.jsa"
     })
@@ -204,7 +206,7 @@ class LauncherE2eTest {
     @ParameterizedTest
     @Tag("full")
     @ValueSource(strings = {"", "C", "POSIX"})
-    void commandKeepsItsArgumentsAndItsLocale(String locale) throws Exception {
+    void withoutPerl_commandKeepsItsArgumentsAndItsLocale(String locale) throws Exception {
         try (Program server = run(
                         HOME,
                         Map.of(),
@@ -222,7 +224,7 @@ class LauncherE2eTest {
                             + "'printf %s \"$1\" | od -An -to1; env | grep -c CLAVIGER_; echo \"${LC_ALL-none}\"' _ "
                             + "\"$(printf '\\303\\244')\"";
             Program.Result result = Program.start(
-                            Map.of(),
+                            Map.of("CLAVIGER_PERL", "none"),
                             List.of(
                                     "sh",
                                     "-c",
@@ -234,13 +236,13 @@ class LauncherE2eTest {
                     .await();
             assertThat(result)
                     .isEqualTo(
-                            new Program.Result(0, " 303 244\n0\n" + (locale.isEmpty() ? "none" : locale) + "\n", ""));
+                            new Program.Result(0, " 303 244\n1\n" + (locale.isEmpty() ? "none" : locale) + "\n", ""));
         }
     }
 
     @Test
     @Tag("full")
-    void closedStandardStreams_areEmptyForTheCommand_andNoFileOfJava() throws Exception {
+    void withoutPerl_closedStandardStreamsAreEmptyForTheCommand_andNoFileOfJava() throws Exception {
         Path log = folder.resolve("log");
         String look = "for fd in 0 1 2; do readlink /proc/self/fd/$fd >> '" + log + "'; done";
         try (Program server = run(
@@ -254,7 +256,7 @@ class LauncherE2eTest {
                 "--ipc-socket=off")) {
             String url = "claviger://localhost:" + server.awaitOut("ready\n").port("text 127\\.0\\.0\\.1:(\\d+)");
             Program.Result result = Program.start(
-                            Map.of(),
+                            Map.of("CLAVIGER_PERL", "none"),
                             List.of(
                                     "sh",
                                     "-c",

@@ -31,8 +31,9 @@ public enum ClientLabel {
     /** Returns the default label, with the host, the process id and the program. */
     public String ofThisProcess(String program) {
         String user = withUser ? System.getProperty("user.name", "").replaceAll("\\s", "_") : "";
-        return cut((user.isEmpty() ? "" : user + "@") + host() + " pid "
-                + ProcessHandle.current().pid() + " " + program);
+        // The JVM of `claviger run` ignores signals, so its launcher names the process that takes them.
+        long pid = Long.getLong("claviger.pid", ProcessHandle.current().pid());
+        return cut((user.isEmpty() ? "" : user + "@") + host() + " pid " + pid + " " + program);
     }
 
     /** Cuts a text to the maximum length, never in the middle of a character. */

@@ -13,6 +13,7 @@ public final class EnvironmentNames {
      */
     private static final List<String> OTHERS = List.of(
             "CLAVIGER_JAVA_OPTS",
+            "CLAVIGER_PERL",
             "CLAVIGER_WHICH_ARCHIVE",
             "CLAVIGER_LC_ALL",
             "CLAVIGER_URL",

@@ -1,6 +1,6 @@
 package io.claviger.cli.output;
 
-import io.claviger.cli.process.LockedCommand;
+import io.claviger.cli.process.CallerEnvironment;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -45,7 +45,7 @@ public final class Terminal {
      * the original name in a variable.
      */
     public static boolean isAscii(Map<String, String> environment) {
-        return environment.containsKey(LockedCommand.ORIGINAL_LOCALE_VARIABLE);
+        return environment.containsKey(CallerEnvironment.ORIGINAL_LOCALE_VARIABLE);
     }
 
     /** Returns the number of columns of the terminal, or {@link Table#UNLIMITED} if there is no terminal. */

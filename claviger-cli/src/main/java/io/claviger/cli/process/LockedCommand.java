@@ -1,27 +1,53 @@
 package io.claviger.cli.process;
 
-import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 
 /**
  * A command that runs under a lock, with all its descendants. It shares the standard streams, the process group and so
- * the terminal of this process. Not thread-safe.
+ * the terminal of this process. If this JVM dies before {@link #finish}, the command is stopped. Not thread-safe.
  */
 public final class LockedCommand {
-    /** The variable in which the launcher keeps an LC_ALL that it replaced. It is empty if LC_ALL was not set. */
-    public static final String ORIGINAL_LOCALE_VARIABLE = "CLAVIGER_LC_ALL";
+    private static final int SIGNAL_BASE = 128;
+    private static final int LAST_SIGNAL = 64;
 
-    private final Process process;
+    /** Java replaces the bytes of an argument that it cannot decode with this character. */
+    private static final char UNDECODED = '\uFFFD';
+
+    /**
+     * A command to start.
+     *
+     * @param environment turns a copy of the caller's environment into the command's; a mark is added to find the
+     *     descendants
+     * @param grace the time between TERM and KILL if this JVM dies
+     * @param timeLeft see {@link LockedCommand#killAfter}
+     * @param onEnd called once with the exit status; if signal n ended the command, the status is 128 + n
+     */
+    public record Plan(
+            List<String> words,
+            Consumer<Map<String, String>> environment,
+            Duration grace,
+            Supplier<Optional<Duration>> timeLeft,
+            IntConsumer onEnd) {}
+
+    private final CommandProcess process;
     private final ProcessTree tree;
 
-    private LockedCommand(Process process, String mark) {
+    private LockedCommand(CommandProcess process, String mark) {
         this.process = process;
-        this.tree = new ProcessTree(process.toHandle(), mark);
+        this.tree = new ProcessTree(process.handle(), mark);
+    }
+
+    /** Returns whether a command would get an argument of this program unchanged. */
+    public static boolean canPass(String argument) {
+        return argument.indexOf(UNDECODED) < 0 || Supervisor.current().isPresent();
     }
 
     /**
@@ -32,10 +58,14 @@ public final class LockedCommand {
      * @throws CannotRunException if the program does not exist, or cannot be run
      */
     public static void require(String name, Optional<String> searchPath) throws CannotRunException {
+        if ((name + searchPath.orElse("")).indexOf(UNDECODED) >= 0) {
+            return; // Java cannot name the file. The start will tell.
+        }
         switch (CommandLookup.find(name, searchPath)) {
             case NOT_FOUND -> throw CannotRunException.notFound(name, "");
             case NOT_EXECUTABLE -> throw CannotRunException.notExecutable(name, "Permission denied");
             case DIRECTORY -> throw CannotRunException.notExecutable(name, "Is a directory");
+            case WINDOWS_LINE_ENDS -> throw CannotRunException.windowsLineEnds(name);
             case FOUND -> {}
         }
     }
@@ -43,39 +73,21 @@ public final class LockedCommand {
     /**
      * Starts a command.
      *
-     * @param environment turns a copy of our environment into the command's; a mark is added to find the descendants
-     * @param onEnd called once with the exit status; if signal n ended the command, the status is 128 + n
-     * @throws CannotRunException if the operating system refuses to run the program
+     * @throws CannotRunException if the operating system refuses to run the program, or if a signal or the end of the
+     *     lock came first
      */
-    public static LockedCommand start(
-            List<String> command, Consumer<Map<String, String>> environment, IntConsumer onEnd)
-            throws CannotRunException {
-        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        environment.accept(builder.environment());
+    public static LockedCommand start(Plan plan) throws CannotRunException, InterruptedException {
+        Map<String, String> environment = new HashMap<>(CallerEnvironment.variables());
+        plan.environment().accept(environment);
         String mark = ProcessTree.newMark();
         // If a locked command starts another one, the inner command carries both marks. So both tools can find it.
-        builder.environment().merge(ProcessTree.MARK_VARIABLE, mark, String::concat);
-        restoreLocale(builder.environment());
-        try {
-            Process process = builder.start();
-            var unused = process.onExit().thenAccept(ended -> onEnd.accept(ended.exitValue()));
-            return new LockedCommand(process, mark);
-        } catch (IOException e) {
-            throw CannotRunException.of(command.get(0), String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** Restores the user's locale for the command. The launcher replaced it for Java. */
-    private static void restoreLocale(Map<String, String> environment) {
-        String original = environment.remove(ORIGINAL_LOCALE_VARIABLE);
-        if (original == null) {
-            return;
-        }
-        if (original.isEmpty()) {
-            environment.remove("LC_ALL");
-        } else {
-            environment.put("LC_ALL", original);
-        }
+        environment.merge(ProcessTree.MARK_VARIABLE, mark, String::concat);
+        Optional<Supervisor> supervisor = Supervisor.current();
+        return new LockedCommand(
+                supervisor.isPresent()
+                        ? SupervisedProcess.start(supervisor.get(), plan, environment, mark)
+                        : ChildProcess.start(plan, environment, mark),
+                mark);
     }
 
     /** Returns whether the command itself runs. Its descendants do not count. */
@@ -90,18 +102,37 @@ public final class LockedCommand {
         return running.isEmpty() ? tree.running() : running;
     }
 
+    /** Passes a signal on to the command, unless the command has got it already. */
+    public void passOn(Signals.Kind kind) {
+        process.passOn(kind);
+    }
+
     /**
-     * Passes a signal on to the command. Does nothing if the terminal has already sent a Ctrl-C to both processes.
-     *
-     * @return whether the signal was sent
+     * Returns whether a command has ended by itself: neither this tool nor the command got a signal that ends
+     * processes. Only such a command may leave processes behind, as the start script of a daemon does.
      */
-    public boolean passOn(Signals.Kind kind) {
-        boolean hasItAlready = kind == Signals.Kind.INT && Signals.terminalInterruptsCommand();
-        if (hasItAlready || !process.isAlive()) {
-            return false;
-        }
-        Signals.send(kind, process.toHandle());
-        return true;
+    public boolean endedByItself(int status) {
+        return !process.wasSignalled() && (status <= SIGNAL_BASE || status > SIGNAL_BASE + LAST_SIGNAL);
+    }
+
+    /**
+     * Lets the supervisor kill the command when the lock ends, in case this JVM dies or stands still until then. Call
+     * it again after the lock was renewed.
+     *
+     * @param timeLeft returns the time until the end; empty if the lock ends only with its connection
+     */
+    public void killAfter(Supplier<Optional<Duration>> timeLeft) {
+        process.killAfter(timeLeft);
+    }
+
+    /** Returns whether the command was killed because the time of {@link #killAfter} had passed. */
+    public boolean hasExpired() {
+        return process.hasExpired();
+    }
+
+    /** Ends the supervision. Processes of the command that still run will outlive this JVM. */
+    public void finish() {
+        process.finish();
     }
 
     /** Returns whether an exit status means that HUP, INT or TERM ended the program. */

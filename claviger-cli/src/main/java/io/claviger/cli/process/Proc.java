@@ -1,11 +1,14 @@
 package io.claviger.cli.process;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +40,18 @@ final class Proc {
             return Optional.of(new Stat(fields[0], Integer.parseInt(fields[2]), Integer.parseInt(fields[5])));
         } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
             return Optional.empty();
+        }
+    }
+
+    /** Returns the time since the start of the system, in steps of 10 ms. It includes the time of a suspension. */
+    static Duration uptime() {
+        try {
+            String text = Files.readString(ROOT.resolve("uptime"), StandardCharsets.ISO_8859_1);
+            return Duration.ofMillis(new BigDecimal(text.substring(0, text.indexOf(' ')))
+                    .movePointRight(3)
+                    .longValue());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // The launcher starts a supervisor only if it can read the file.
         }
     }
 

@@ -2,6 +2,7 @@ package io.claviger.cli.process;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -24,9 +25,9 @@ final class ProcessTree {
     /** All processes that were ever found. A handle identifies one process, even if the system reuses its id. */
     private final Set<ProcessHandle> seen = new LinkedHashSet<>();
 
-    ProcessTree(ProcessHandle root, String mark) {
+    ProcessTree(Optional<ProcessHandle> root, String mark) {
         this.mark = mark;
-        seen.add(root);
+        root.ifPresent(seen::add);
     }
 
     /** Returns a mark that no other process on this machine uses. */

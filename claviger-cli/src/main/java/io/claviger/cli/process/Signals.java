@@ -3,12 +3,10 @@ package io.claviger.cli.process;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Optional;
 import java.util.function.Consumer;
 
-/**
- * Handles and sends the signals that end a tool. KILL is not among them, because a process cannot handle it. If a tool
- * is killed, its connection breaks and the server frees the lock, but the command continues.
- */
+/** Handles and sends the signals that end a tool. Under a {@link Supervisor}, they arrive as its messages. */
 public final class Signals {
     /** A signal with its POSIX number. */
     public enum Kind {
@@ -31,12 +29,17 @@ public final class Signals {
     private Signals() {}
 
     /**
-     * Passes signals to {@code handler}, each on a new thread, instead of ending the JVM. A signal that was ignored
+     * Passes signals to {@code handler}, on another thread, instead of ending the JVM. A signal that was ignored
      * when the JVM started (as by {@code nohup}) stays ignored.
      *
      * @throws IllegalStateException if this JVM cannot handle signals
      */
     public static void handle(Consumer<Kind> handler) {
+        Optional<Supervisor> supervisor = Supervisor.current();
+        if (supervisor.isPresent()) {
+            supervisor.get().onSignal(handler);
+            return;
+        }
         for (Kind kind : Kind.values()) {
             handle(kind.name(), () -> handler.accept(kind));
         }
@@ -51,7 +54,7 @@ public final class Signals {
         handle("WINCH", handler);
     }
 
-    private static void handle(String signal, Runnable handler) {
+    static void handle(String signal, Runnable handler) {
         // The classes are used by reflection. javac warns of each direct use, the warning cannot be suppressed, and our
         // build fails on warnings. The module jdk.unsupported supports these classes (JEP 260).
         try {
@@ -81,13 +84,13 @@ public final class Signals {
      * <p>The JDK can send only TERM and KILL. For other signals, this method calls the shell's {@code kill}, which
      * exists on every system.
      */
-    static void send(Kind kind, ProcessHandle target) {
-        if (kind == Kind.TERM) {
+    static void send(String signal, ProcessHandle target) {
+        if (signal.equals(Kind.TERM.name())) {
             target.destroy();
             return;
         }
         try {
-            new ProcessBuilder("/bin/sh", "-c", "kill -" + kind + " " + target.pid())
+            new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + target.pid())
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start()
@@ -107,8 +110,8 @@ public final class Signals {
      * is the foreground group, the command has received its own INT. A second INT would make many programs skip their
      * clean-up. In any other case, the INT was sent only to this process, as by {@code kill -INT}.
      *
-     * <p>Java does not know the sender of a signal, so this method compares the groups. As a result, a
-     * {@code kill -INT} does not reach the command if the tool runs in the foreground of a terminal.
+     * <p>Java does not know the sender of a signal, so this method compares the groups. As a result, without a
+     * supervisor, a {@code kill -INT} does not reach the command if the tool runs in the foreground of a terminal.
      */
     static boolean terminalInterruptsCommand() {
         return Proc.stat("self").map(s -> s.group() == s.foregroundGroup()).orElse(false);

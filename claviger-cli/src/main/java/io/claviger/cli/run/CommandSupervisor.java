@@ -2,7 +2,6 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.process.LockedCommand;
-import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.Stopper;
 import java.time.Duration;
 import java.util.List;
@@ -25,12 +24,6 @@ final class CommandSupervisor {
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(50);
 
-    /**
-     * A signal may reach both the command and this process. This process may notice it up to this much later than the
-     * end of the command.
-     */
-    private static final Duration OWN_SIGNAL_DELAY = Duration.ofMillis(200);
-
     private final LockedCommand command;
     private final String names;
     private final ValidityWatch validity;
@@ -40,9 +33,6 @@ final class CommandSupervisor {
 
     /** Whether a lock is lost, or cannot be renewed in time. The user has been told. */
     private boolean lost;
-
-    private boolean signalled;
-    private boolean interruptedByTerminal;
 
     /**
      * Creates a supervisor for a command that was just started.
@@ -75,8 +65,17 @@ final class CommandSupervisor {
      * @return the exit status
      */
     int await() throws InterruptedException {
+        int status = handleEvents();
+        command.finish();
+        return status;
+    }
+
+    private int handleEvents() throws InterruptedException {
         while (true) {
-            HolderEvent event = events.poll(validity.untilNextLook().toNanos(), TimeUnit.NANOSECONDS);
+            // In this order, the deadline is at least as late as the one that the pause was calculated for.
+            Duration pause = validity.untilNextLook();
+            command.killAfter(validity::untilEnd);
+            HolderEvent event = events.poll(pause.toNanos(), TimeUnit.NANOSECONDS);
             if (event instanceof HolderEvent.CommandEnded end) {
                 return ended(end.status());
             }
@@ -100,12 +99,12 @@ final class CommandSupervisor {
         if (event instanceof HolderEvent.Lost loss) {
             validity.lost(loss);
         } else if (event instanceof HolderEvent.Signalled signal) {
-            passOn(signal.signal());
+            command.passOn(signal.signal());
         }
     }
 
     private void checkValidity() {
-        boolean timeToStop = validity.untilStop().compareTo(Duration.ZERO) <= 0;
+        boolean timeToStop = command.hasExpired() || validity.untilStop().compareTo(Duration.ZERO) <= 0;
         Optional<HolderEvent.Lost> loss = validity.loss();
         if (!lost && (timeToStop || loss.isPresent())) {
             lost = true;
@@ -115,25 +114,12 @@ final class CommandSupervisor {
         }
     }
 
-    private void passOn(Signals.Kind kind) {
-        if (command.passOn(kind)) {
-            signalled = true;
-        } else if (kind == Signals.Kind.INT) {
-            interruptedByTerminal = true;
-        }
-    }
-
-    /** Handles the end of the command. The locks were held until now. */
+    /** Handles the end of the command. */
     private int ended(int status) throws InterruptedException {
-        // A signal to the whole process group, as by Ctrl-C, reaches the command and this process at the same time. The
-        // event for the command's end may arrive before the event for the signal.
-        if (LockedCommand.isOfSignal(status) && !signalled && !interruptedByTerminal) {
-            HolderEvent own = events.poll(OWN_SIGNAL_DELAY.toMillis(), TimeUnit.MILLISECONDS);
-            signalled = own instanceof HolderEvent.Signalled;
+        if (command.hasExpired()) {
+            checkValidity();
         }
-        // A command can survive Ctrl-C, as a shell does. Then the Ctrl-C did not stop it.
-        boolean interrupted = interruptedByTerminal && status == Signals.Kind.INT.status();
-        return signalled || interrupted ? stop(status) : status;
+        return command.endedByItself(status) && !lost ? status : stop(status);
     }
 
     /** Stops the processes of the command, and waits until none of them runs. */
@@ -144,6 +130,7 @@ final class CommandSupervisor {
             if (running.isEmpty()) {
                 break;
             }
+            command.killAfter(validity::untilEnd);
             Duration left = validity.untilKill();
             boolean over = left.compareTo(Duration.ZERO) <= 0;
             if (over) {

@@ -137,7 +137,7 @@ public final class RunCommand extends CliCommand {
         }
         // Without the option, the command inherits the variable, if it is set.
         boolean hasUrl = spec.commandLine().getParseResult().hasMatchedOption("--url");
-        LockedCommand started = LockedCommand.start(
+        LockedCommand started = LockedCommand.start(new LockedCommand.Plan(
                 command,
                 environment -> {
                     describe(leases, selection, environment);
@@ -145,7 +145,9 @@ public final class RunCommand extends CliCommand {
                         environment.put("CLAVIGER_URL", connection.url());
                     }
                 },
-                status -> holder.events().add(new HolderEvent.CommandEnded(status)));
+                grace,
+                validity::untilEnd,
+                status -> holder.events().add(new HolderEvent.CommandEnded(status))));
         holder.use(leases);
         CommandSupervisor supervisor =
                 new CommandSupervisor(started, selection.quoted(), validity, grace, this::complain, holder.events());
@@ -200,9 +202,7 @@ public final class RunCommand extends CliCommand {
             throw new BadOptionException("the command after '--' is empty");
         }
         for (String word : command) {
-            // Java decodes its arguments by the locale, and replaces all that it cannot decode with U+FFFD. The command
-            // would get a wrong argument.
-            if (word.indexOf('\uFFFD') >= 0) {
+            if (!LockedCommand.canPass(word)) {
                 throw new BadOptionException(
                         "the locale cannot represent the argument '" + word + "'. Set LC_ALL=C.UTF-8");
             }

@@ -114,6 +114,15 @@ final class ValidityWatch {
     }
 
     /**
+     * Returns the time until another process must kill the command, if this one has failed to; empty if the locks have
+     * no time limit.
+     */
+    Optional<Duration> untilEnd() {
+        Duration time = untilKill();
+        return time.equals(UNLIMITED) ? Optional.empty() : Optional.of(time.plus(killLead.dividedBy(2)));
+    }
+
+    /**
      * Records the loss of a lock. From now on, {@link #untilKill} counts down from the last known validity. If the
      * lease has expired or this process was suspended, no time is left.
      */

@@ -6,6 +6,7 @@ import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.Stopper;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -60,9 +61,14 @@ final class CommandRun {
      * @throws CannotRunException if the operating system refuses to run the program
      */
     static CommandRun start(List<String> command, String lockName, Console console, BlockingQueue<Event> events)
-            throws CannotRunException {
-        LockedCommand started =
-                LockedCommand.start(command, environment -> {}, status -> events.add(new Event.CommandEnded(status)));
+            throws CannotRunException, InterruptedException {
+        // The lock has no time limit: it ends with the connection.
+        LockedCommand started = LockedCommand.start(new LockedCommand.Plan(
+                command,
+                environment -> {},
+                GRACE,
+                Optional::empty,
+                status -> events.add(new Event.CommandEnded(status))));
         return new CommandRun(started, lockName, console, events);
     }
 
@@ -74,6 +80,12 @@ final class CommandRun {
      * leaves behind.
      */
     Outcome await() throws InterruptedException {
+        Outcome outcome = handleEvents();
+        command.finish();
+        return outcome;
+    }
+
+    private Outcome handleEvents() throws InterruptedException {
         boolean interrupted = false;
         while (true) {
             Event event = events.take();
@@ -110,7 +122,7 @@ final class CommandRun {
                             : own.signal().status(),
                     false);
         }
-        return new Outcome(status, true);
+        return command.endedByItself(status) ? new Outcome(status, true) : stopped(status, false);
     }
 
     private Outcome stopped(int status, boolean alreadyLost) throws InterruptedException {

@@ -1,5 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.OneLine;
 import java.time.Duration;
 import java.util.List;
@@ -65,10 +66,10 @@ record DoOptions(
             A lock that is not granted is silent unless --info is given.
 
             If the server is lost while the command runs, the command and all processes
-            it started get TERM, and KILL 5 seconds later. INT, TERM and HUP are passed on
-            to the command; the lock is held until it has ended, and what it left behind
-            then is stopped in the same way. Not found are descendants that cleared their
-            environment and whose parent ended.
+            it started get TERM, and KILL 5 seconds later. Signals are passed on to the
+            command; the lock is held until it has ended, and its remaining processes are
+            then stopped in the same way. Processes that cleared their environment and
+            outlived their parent are not found.
 
             exit status: that of the command, 128+n if it died of signal n; 2 wrong usage;
             122 server lost while the command ran; 123 lock not granted; 124 interrupted
@@ -129,12 +130,11 @@ record DoOptions(
     }
 
     /**
-     * Rejects arguments that Java could not decode. Java decodes arguments by the locale, and replaces all that it
-     * cannot decode with U+FFFD. The command would get wrong arguments, for example other file names.
+     * Rejects arguments that Java could not decode and would pass on changed, for example as other file names.
      */
     private static void requireRepresentable(List<String> command, ArgParser args) {
         for (String word : command) {
-            if (word.indexOf('\uFFFD') >= 0) {
+            if (!LockedCommand.canPass(word)) {
                 throw args.error("the locale cannot represent the argument '" + OneLine.of(word)
                         + "'; set LC_ALL to one that can, such as C.UTF-8");
             }

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
  * {@code tcpnetlock_do}: runs a command while it holds a lock, and ends with the command's exit status.
  *
  * <p>The tool takes the lock first, and then looks for the program. If the server is lost, the tool stops the command
- * and all processes that it started. The tool passes INT, TERM and HUP on to the command. It holds the lock until the
- * command and its processes have ended. The tool cannot handle KILL: the server then frees the lock while the command
- * continues.
+ * and all processes that it started. The tool passes signals on to the command. It holds the lock until the
+ * command and its processes have ended. If this JVM is killed, the server frees the lock at once, and the command is
+ * killed a moment later.
  *
  * <table>
  *   <caption>Exit status</caption>

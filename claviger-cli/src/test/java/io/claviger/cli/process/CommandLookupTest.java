@@ -13,6 +13,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CommandLookupTest {
     @TempDir
@@ -35,6 +37,20 @@ class CommandLookupTest {
         String path = String.join(
                 ":", java.util.Arrays.stream(places).map(p -> root + "/" + p).toList());
         return CommandLookup.find(name, Optional.of(path));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'#!/bin/sh', WINDOWS_LINE_ENDS",
+        "'#! /usr/bin/env bash', WINDOWS_LINE_ENDS",
+        "'#!/usr/bin/perl -w', FOUND",
+        "'echo no interpreter', FOUND"
+    })
+    void windowsLineEndsAreFoundWhereTheyHideTheInterpreter(String firstLine, CommandLookup result) throws IOException {
+        Files.writeString(root.resolve("c/prog"), firstLine + "\r\nexit\r\n");
+        assertThat(search("prog", "c")).isEqualTo(result);
+        Files.writeString(root.resolve("c/prog"), firstLine + "\nexit\r\n");
+        assertThat(search("prog", "c")).isEqualTo(FOUND);
     }
 
     @Test

@@ -137,12 +137,18 @@ public final class ToolProcess implements AutoCloseable {
 
     /** Returns the processes that still run. A command wrote their ids into the file. */
     public static List<Long> survivors(Path pids) {
-        return read(pids)
-                .lines()
-                .map(Long::parseLong)
-                .filter(pid -> ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false)
-                        && !Proc.stat(Long.toString(pid)).map(Proc.Stat::zombie).orElse(false))
-                .toList();
+        return read(pids).lines().map(Long::parseLong).filter(ToolProcess::runs).toList();
+    }
+
+    /** Returns whether a process exists, and is no zombie. */
+    public static boolean runs(long pid) {
+        return ProcessHandle.of(pid).map(ProcessHandle::isAlive).orElse(false)
+                && !Proc.stat(Long.toString(pid)).map(Proc.Stat::zombie).orElse(false);
+    }
+
+    /** Returns the process of the tool. */
+    public ProcessHandle handle() {
+        return process.toHandle();
     }
 
     @Override

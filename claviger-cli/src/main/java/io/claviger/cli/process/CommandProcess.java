@@ -1,0 +1,30 @@
+package io.claviger.cli.process;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** The first process of a {@link LockedCommand}: a child of the {@link Supervisor}, or else of this JVM. */
+interface CommandProcess {
+    /** Returns the process; empty if it ended before it could be looked up. */
+    Optional<ProcessHandle> handle();
+
+    boolean isAlive();
+
+    /** Makes sure that the process gets a signal that this tool got, and gets it once. */
+    void passOn(Signals.Kind kind);
+
+    /** Returns whether this tool got a signal that ends a process by default, or has itself been killed in part. */
+    boolean wasSignalled();
+
+    /** See {@link LockedCommand#killAfter}. */
+    default void killAfter(Supplier<Optional<Duration>> timeLeft) {}
+
+    /** Returns whether the process was killed because the time of {@link #killAfter} had passed. */
+    default boolean hasExpired() {
+        return false;
+    }
+
+    /** See {@link LockedCommand#finish}. */
+    void finish();
+}

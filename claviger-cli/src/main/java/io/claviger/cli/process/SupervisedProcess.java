@@ -1,0 +1,195 @@
+package io.claviger.cli.process;
+
+import java.math.BigDecimal;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A command that the {@link Supervisor} runs. It has the arguments, the environment and all other state of the caller. */
+final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
+    private static final int KILLED = 137;
+
+    /** A deadline is sent only if it is this much later than the previous one. Smaller changes come from rounding. */
+    private static final Duration DEADLINE_STEP = Duration.ofMillis(30);
+
+    private final Supervisor supervisor;
+    private final String program;
+    private final IntConsumer onEnd;
+    private final CountDownLatch answered = new CountDownLatch(1);
+
+    /** Sends the deadlines. The pipe fills up if the supervisor is stopped for hours, and the caller must not block. */
+    private final ExecutorService sender = Executors.newSingleThreadExecutor();
+
+    private Duration deadline = Duration.ZERO;
+
+    private volatile boolean exists;
+    private volatile @Nullable ProcessHandle handle;
+    private volatile @Nullable CannotRunException failure;
+    private volatile boolean ended;
+    private volatile String cause = "own";
+
+    private SupervisedProcess(Supervisor supervisor, String program, IntConsumer onEnd) {
+        this.supervisor = supervisor;
+        this.program = program;
+        this.onEnd = onEnd;
+    }
+
+    /** @param environment the command's environment, as far as this JVM can see it; only the changes are sent */
+    static SupervisedProcess start(
+            Supervisor supervisor, LockedCommand.Plan plan, Map<String, String> environment, String mark)
+            throws CannotRunException, InterruptedException {
+        SupervisedProcess process =
+                new SupervisedProcess(supervisor, plan.words().get(0), plan.onEnd());
+        supervisor.listen(process);
+        supervisor.send(words(plan.words(), supervisor.arguments())
+                + changes(environment)
+                + process.nextDeadline(plan.timeLeft()).orElse("")
+                + "start " + mark + " " + seconds(plan.grace()) + "\n");
+        process.awaitAnswer(plan.timeLeft().get());
+        return process;
+    }
+
+    /** Names the words by their position among the arguments, because Java may have decoded them with loss. */
+    private static String words(List<String> words, List<String> arguments) {
+        Deque<String> lines = new ArrayDeque<>();
+        int end = arguments.size();
+        for (int i = words.size() - 1; i >= 0; i--) {
+            int at = arguments.subList(0, end).lastIndexOf(words.get(i));
+            lines.addFirst(at < 0 ? "word " + hex(words.get(i)) + "\n" : "argument " + at + "\n");
+            end = at < 0 ? end : at;
+        }
+        return String.join("", lines);
+    }
+
+    private static String changes(Map<String, String> environment) {
+        Map<String, String> before = new HashMap<>(CallerEnvironment.variables());
+        StringBuilder lines = new StringBuilder();
+        environment.forEach((name, value) -> {
+            if (!value.equals(before.remove(name))) {
+                lines.append("variable ").append(hex(name + "=" + value)).append('\n');
+            }
+        });
+        before.keySet()
+                .forEach(name -> lines.append("variable ").append(hex(name)).append('\n'));
+        return lines.toString();
+    }
+
+    private static String hex(String text) {
+        // The charset in which the JVM has decoded its arguments.
+        return HexFormat.of().formatHex(text.getBytes(Charset.forName(System.getProperty("sun.jnu.encoding"))));
+    }
+
+    private static String seconds(Duration time) {
+        return BigDecimal.valueOf(time.toMillis(), 3).toPlainString();
+    }
+
+    private void awaitAnswer(Optional<Duration> timeLeft) throws CannotRunException, InterruptedException {
+        // A supervisor that is stopped does not answer. After the deadline, it no longer starts the command.
+        answered.await(timeLeft.map(Duration::toNanos).orElse(Long.MAX_VALUE), TimeUnit.NANOSECONDS);
+        CannotRunException refused = failure;
+        if (refused != null) {
+            throw refused;
+        }
+        if (!exists) {
+            throw CannotRunException.notStarted(ended ? KILLED : CannotRunException.LOCK_ENDED);
+        }
+    }
+
+    @Override
+    public void receive(List<String> message) {
+        switch (message.get(0)) {
+            case "process" -> {
+                handle = ProcessHandle.of(Long.parseLong(message.get(1))).orElse(null);
+                exists = true;
+            }
+            case "running" -> answered.countDown();
+            case "failed" -> {
+                String reason = new String(HexFormat.of().parseHex(message.get(2)), StandardCharsets.UTF_8);
+                fail(CannotRunException.ofErrno(program, Integer.parseInt(message.get(1)), reason));
+            }
+            case "refused" -> fail(CannotRunException.notStarted(Integer.parseInt(message.get(1))));
+            case "ended" -> end(Integer.parseInt(message.get(1)), message.get(2));
+            default -> throw new IllegalStateException("unknown message of the supervisor: " + message);
+        }
+    }
+
+    /** The command counts as ended by a signal, so that the tool stops all of its processes. */
+    @Override
+    public void gone() {
+        end(KILLED, "signal");
+        answered.countDown();
+    }
+
+    private void fail(CannotRunException problem) {
+        failure = problem;
+        answered.countDown();
+        // If the caller has stopped waiting for the answer, it waits for the end.
+        end(problem.status(), "own");
+    }
+
+    private void end(int status, String why) {
+        if (!ended) {
+            cause = why;
+            ended = true;
+            onEnd.accept(status);
+        }
+    }
+
+    @Override
+    public Optional<ProcessHandle> handle() {
+        return Optional.ofNullable(handle);
+    }
+
+    @Override
+    public boolean isAlive() {
+        return !ended;
+    }
+
+    /** The supervisor has already passed the signal on. */
+    @Override
+    public void passOn(Signals.Kind kind) {}
+
+    @Override
+    public boolean wasSignalled() {
+        return cause.equals("signal");
+    }
+
+    @Override
+    public void killAfter(Supplier<Optional<Duration>> timeLeft) {
+        nextDeadline(timeLeft).ifPresent(line -> sender.execute(() -> supervisor.send(line)));
+    }
+
+    private Optional<String> nextDeadline(Supplier<Optional<Duration>> timeLeft) {
+        // In this order, a pause between the two calls makes the deadline earlier, not later.
+        Duration now = Proc.uptime();
+        Optional<Duration> next =
+                timeLeft.get().map(now::plus).filter(time -> time.compareTo(deadline.plus(DEADLINE_STEP)) > 0);
+        deadline = next.orElse(deadline);
+        return next.map(time -> "deadline " + seconds(time) + "\n");
+    }
+
+    @Override
+    public boolean hasExpired() {
+        return cause.equals("expired");
+    }
+
+    @Override
+    public void finish() {
+        sender.shutdown();
+        supervisor.send("done\n");
+    }
+}

@@ -1,0 +1,164 @@
+package io.claviger.cli.process;
+
+import java.io.FileInputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection to {@code lib/supervisor}, the parent of this JVM. The supervisor receives all signals, and starts the
+ * command with the state of the caller.
+ *
+ * <p>Two pipes carry lines of words. Text is written as hexadecimal bytes, and times in seconds.
+ *
+ * <pre>
+ * To the supervisor
+ *   argument N          the next word of the command is argument N of this program, with its original bytes
+ *   word TEXT           the next word of the command
+ *   variable TEXT       NAME=VALUE sets a variable of the command; NAME removes it
+ *   deadline UPTIME     kill the command at this value of /proc/uptime, unless a later deadline follows
+ *   start MARK GRACE    start the command; if this JVM dies, stop it within the grace
+ *   done                this JVM may end; processes of the command continue
+ * From the supervisor
+ *   signal NAME         it got HUP, INT or TERM, and has passed it on if the command runs
+ *   process PID         the process of the command exists, and is about to run the program
+ *   running             it runs the program
+ *   failed ERRNO TEXT   the system refused the program
+ *   refused STATUS      the command was not started, because of a signal or the deadline
+ *   ended STATUS CAUSE  the command has ended; the cause is own, signal or expired
+ * </pre>
+ */
+public final class Supervisor {
+    /** The launcher names the descriptors of the pipes in this property: the one to read, a comma, the one to write. */
+    private static final String PROPERTY = "claviger.supervisor";
+
+    private static final int BUFFER_BYTES = 256;
+
+    private static @Nullable Supervisor current;
+
+    /** Receives the messages about the command, in the thread of the connection. */
+    interface Listener {
+        void receive(List<String> message);
+
+        /** The supervisor was killed. */
+        void gone();
+    }
+
+    private final List<String> arguments;
+    private final FileChannel in;
+    private final OutputStream out;
+
+    /** Until a tool handles signals, they end the JVM as they would without a supervisor. */
+    private volatile Consumer<Signals.Kind> signals =
+            kind -> Runtime.getRuntime().halt(kind.status());
+
+    private @Nullable Listener listener;
+    private boolean gone;
+
+    private Supervisor(List<String> arguments, FileChannel in, OutputStream out) {
+        this.arguments = arguments;
+        this.in = in;
+        this.out = out;
+    }
+
+    /** Connects to the supervisor, if one has started this JVM. Call it once, at the start of the main thread. */
+    public static void connect(String[] arguments) {
+        String pipes = System.getProperty(PROPERTY);
+        if (pipes == null) {
+            return;
+        }
+        int comma = pipes.indexOf(',');
+        try {
+            Supervisor supervisor = new Supervisor(
+                    List.of(arguments),
+                    new FileInputStream("/proc/self/fd/" + pipes.substring(0, comma)).getChannel(),
+                    new FileOutputStream("/proc/self/fd/" + pipes.substring(comma + 1)));
+            Thread reader = new Thread(supervisor::read, "supervisor");
+            reader.setDaemon(true);
+            reader.start();
+            // A JVM delays its exit by 300 ms while a thread is in a system call.
+            Runtime.getRuntime().addShutdownHook(new Thread(reader::interrupt));
+            current = supervisor;
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot connect to the supervisor", e);
+        }
+    }
+
+    static Optional<Supervisor> current() {
+        return Optional.ofNullable(current);
+    }
+
+    /** Returns the arguments of this program. */
+    List<String> arguments() {
+        return arguments;
+    }
+
+    void onSignal(Consumer<Signals.Kind> handler) {
+        signals = handler;
+    }
+
+    synchronized void listen(Listener listener) {
+        this.listener = listener;
+        if (gone) {
+            listener.gone();
+        }
+    }
+
+    /** Sends lines. <b>Blocks</b> if the supervisor is stopped and the pipe is full. */
+    void send(String lines) {
+        try {
+            out.write(lines.getBytes(StandardCharsets.US_ASCII));
+        } catch (IOException killed) {
+            // The reading thread reports the end of the supervisor.
+        }
+    }
+
+    private void read() {
+        // A Reader on a FileChannel would wait until its buffer is full.
+        ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        StringBuilder line = new StringBuilder();
+        try {
+            while (in.read(buffer.clear()) >= 0) {
+                for (buffer.flip(); buffer.hasRemaining(); ) {
+                    char next = (char) buffer.get();
+                    if (next == '\n') {
+                        receive(List.of(line.toString().split(" ", -1)));
+                        line.setLength(0);
+                    } else {
+                        line.append(next);
+                    }
+                }
+            }
+        } catch (IOException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                return;
+            }
+        }
+        ended();
+    }
+
+    private synchronized void receive(List<String> message) {
+        if (message.get(0).equals("signal")) {
+            signals.accept(Signals.Kind.valueOf(message.get(1)));
+        } else if (listener != null) {
+            listener.receive(message);
+        }
+    }
+
+    private synchronized void ended() {
+        gone = true;
+        if (listener == null) {
+            signals.accept(Signals.Kind.TERM);
+        } else {
+            listener.gone();
+        }
+    }
+}
