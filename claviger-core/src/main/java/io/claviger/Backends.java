@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.LockBackendProvider;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
@@ -8,17 +9,20 @@ import java.util.TreeMap;
 final class Backends {
     private Backends() {}
 
-    static LockClient connect(String uri) {
+    static LockClient connect(String given) {
+        // The backend judges the end of the text, which may belong to a name.
+        boolean beginsWithScheme = !given.isEmpty() && Character.isLetter(given.charAt(0));
+        String uri = beginsWithScheme ? given : StrayCharacters.remove(given);
         int colon = uri.indexOf(':');
         TreeMap<String, LockBackendProvider> providers = new TreeMap<>();
         ServiceLoader.load(LockBackendProvider.class, Backends.class.getClassLoader())
                 .forEach(provider -> providers.put(provider.scheme(), provider));
         LockBackendProvider provider = colon < 0 ? null : providers.get(uri.substring(0, colon));
         if (provider == null) {
-            throw new IllegalArgumentException(
-                    "no backend for '" + uri + "'. Expected claviger://HOST (needs the artifact claviger-client),"
-                            + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
-                            + String.join(", ", providers.keySet()));
+            throw new IllegalArgumentException("no backend for " + StrayCharacters.quoted(uri)
+                    + ". Expected claviger://HOST (needs the artifact claviger-client),"
+                    + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
+                    + String.join(", ", providers.keySet()));
         }
         return new BackendClient(provider.open(uri.substring(colon + 1)));
     }

@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -24,7 +25,7 @@ public record ServerAddress(String host, int port) {
     public ServerAddress {
         boolean isSocket = host.startsWith("/") && port == 0;
         if (!isSocket && (host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || c == '/' || c == '@'))) {
-            throw new IllegalArgumentException("'" + host + "' is no host name or address");
+            throw new IllegalArgumentException(StrayCharacters.quoted(host) + " is no host name or address");
         }
         if (!isSocket && (port < 1 || port > MAX_PORT)) {
             throw new IllegalArgumentException("a port is from 1 to 65535, but this is " + port);
@@ -42,7 +43,8 @@ public record ServerAddress(String host, int port) {
     }
 
     /**
-     * Parses {@code host}, {@code host:port}, {@code [address]} or {@code [address]:port}.
+     * Parses {@code host}, {@code host:port}, {@code [address]} or {@code [address]:port}. Blanks, line ends and
+     * quotation marks around the text are ignored.
      *
      * @throws IllegalArgumentException if the text has none of these forms
      */
@@ -57,22 +59,31 @@ public record ServerAddress(String host, int port) {
      * @throws IllegalArgumentException if the text is not an address
      */
     public static ServerAddress parse(String text, int defaultPort) {
+        return parseExactly(StrayCharacters.remove(text), defaultPort);
+    }
+
+    private static ServerAddress parseExactly(String text, int defaultPort) {
         boolean bracketed = text.startsWith("[");
         int end = bracketed ? text.indexOf(']') : text.lastIndexOf(':');
         if (bracketed && end < 0) {
-            throw new IllegalArgumentException("'" + text + "' lacks the closing bracket of an IPv6 address");
+            throw new IllegalArgumentException(
+                    StrayCharacters.quoted(text) + " lacks the closing bracket of an IPv6 address");
         }
         String host = bracketed ? text.substring(1, end) : end < 0 ? text : text.substring(0, end);
         String rest = bracketed ? text.substring(end + 1) : end < 0 ? "" : text.substring(end);
         if (!bracketed && host.contains(":")) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is an IPv6 address without brackets: [::1]:" + defaultPort);
+                    StrayCharacters.quoted(text) + " is an IPv6 address without brackets: [::1]:" + defaultPort);
+        }
+        if (host.contains("[") || host.contains("]")) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(text) + " has a stray bracket");
         }
         if (rest.isEmpty()) {
             return new ServerAddress(host, defaultPort);
         }
         if (!rest.matches(":[0-9]{1,5}")) {
-            throw new IllegalArgumentException("'" + rest.substring(1) + "' is no port, in '" + text + "'");
+            throw new IllegalArgumentException(
+                    StrayCharacters.quoted(rest.substring(1)) + " is no port, in " + StrayCharacters.quoted(text));
         }
         return new ServerAddress(host, Integer.parseInt(rest.substring(1)));
     }

@@ -2,11 +2,13 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteConfig.TlsFiles;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.Passwords;
+import io.claviger.internal.ServerLists;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.AddressOptions;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import io.claviger.tls.BadSecurityFileException;
+import io.claviger.tls.SmallFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,25 +23,27 @@ final class RemoteUri {
 
     private static final String START = SCHEME + "://";
     private static final String SOCKET_START = SOCKET_SCHEME + ":/";
-    private static final int MAX_PASSWORD_BYTES = 4_096;
     private static final String FORM = START + "HOST:PORT,HOST:PORT?OPTION=VALUE&…";
     private static final List<String> OPTIONS =
             List.of("tls", "ca", "cert", "key", "password-file", "session-ttl", "connect-timeout", "label", "lazy");
 
     private RemoteUri() {}
 
-    static RemoteConfig parse(String uri) {
+    static RemoteConfig parse(String text) {
+        String uri = StrayCharacters.remove(text);
         int question = uri.indexOf('?');
-        String place = question < 0 ? uri : uri.substring(0, question);
+        String place = StrayCharacters.trim(question < 0 ? uri : uri.substring(0, question));
         RemoteConfig.Builder builder = RemoteConfig.builder();
-        if (place.startsWith(SOCKET_START)) {
-            Path file = Path.of(place.substring(SOCKET_SCHEME.length() + 1));
+        if (place.startsWith(SOCKET_START)
+                || place.startsWith(SOCKET_SCHEME + ":~")
+                || place.startsWith(SOCKET_SCHEME + ":$")) {
+            Path file = new FileNames(System.getenv()).file(place.substring(SOCKET_SCHEME.length() + 1));
             builder.servers(List.of(ServerAddress.ofSocket(file)));
         } else if (place.startsWith(START)) {
-            builder.servers(servers(place.substring(START.length()).replaceAll("/$", ""), uri));
+            builder.servers(servers(place.substring(START.length()), uri));
         } else {
-            throw new IllegalArgumentException(
-                    "'" + uri + "' is no address of a server: " + FORM + " or " + SOCKET_START + "ABSOLUTE/PATH");
+            throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " is no address of a server: " + FORM
+                    + " or " + SOCKET_START + "ABSOLUTE/PATH");
         }
         if (question >= 0) {
             apply(AddressOptions.parse(uri.substring(question + 1), "an address", OPTIONS), builder);
@@ -48,15 +52,15 @@ final class RemoteUri {
     }
 
     private static List<ServerAddress> servers(String hosts, String uri) {
-        if (hosts.isEmpty()) {
-            throw new IllegalArgumentException("'" + uri + "' names no host: " + FORM);
+        if (hosts.isEmpty() || hosts.equals("/")) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " names no host: " + FORM);
         }
         if (hosts.startsWith("/")) {
-            throw new IllegalArgumentException(
-                    "'" + uri + "' names no host. For a socket, write " + SOCKET_SCHEME + ":" + hosts);
+            throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " names no host. For a socket, write "
+                    + StrayCharacters.quoted(SOCKET_SCHEME + ":" + hosts));
         }
         List<ServerAddress> servers = new ArrayList<>();
-        for (String host : hosts.split(",", -1)) {
+        for (String host : ServerLists.split(hosts)) {
             servers.add(ServerAddress.parse(host));
         }
         return servers;
@@ -64,7 +68,7 @@ final class RemoteUri {
 
     private static void apply(AddressOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
-        options.text("password-file").ifPresent(file -> builder.password(password(file)));
+        options.file("password-file").ifPresent(file -> builder.password(password(file)));
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);
@@ -73,7 +77,7 @@ final class RemoteUri {
 
     private static Optional<TlsFiles> tls(AddressOptions options) {
         Optional<Boolean> flag = options.flag("tls");
-        TlsFiles files = new TlsFiles(file(options, "ca"), file(options, "cert"), file(options, "key"));
+        TlsFiles files = new TlsFiles(options.file("ca"), options.file("cert"), options.file("key"));
         boolean named = files.ca().isPresent() || files.certificate().isPresent();
         if (named && flag.isPresent() && !flag.get()) {
             throw new IllegalArgumentException("tls is off, but a file for it is named");
@@ -81,25 +85,13 @@ final class RemoteUri {
         return named || flag.orElse(false) ? Optional.of(files) : Optional.empty();
     }
 
-    private static Optional<Path> file(AddressOptions options, String name) {
-        return options.text(name).map(Path::of);
-    }
-
-    private static String password(String file) {
-        Path path = Path.of(file);
-        if (!Files.isRegularFile(path)) {
-            throw new IllegalArgumentException("password-file: '" + file + "' is not a regular file");
-        }
-        try (InputStream in = Files.newInputStream(path)) {
-            byte[] bytes = in.readNBytes(MAX_PASSWORD_BYTES + 1);
-            if (bytes.length > MAX_PASSWORD_BYTES) {
-                throw new IllegalArgumentException(
-                        "password-file: '" + file + "' is longer than " + MAX_PASSWORD_BYTES + " bytes");
-            }
-            return new String(bytes, StandardCharsets.UTF_8).replaceFirst("\r?\n$", "");
-        } catch (IOException unreadable) {
-            throw new IllegalArgumentException("password-file: '" + file + "' cannot be read: "
-                    + unreadable.getClass().getSimpleName());
+    private static String password(Path file) {
+        try {
+            return Passwords.ofClientFile(SmallFile.read("password", file));
+        } catch (BadSecurityFileException unreadable) {
+            throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException("password file " + file + ": " + wrong.getMessage(), wrong);
         }
     }
 }

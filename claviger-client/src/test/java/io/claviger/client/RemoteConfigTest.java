@@ -75,18 +75,21 @@ class RemoteConfigTest {
             claviger://h?colour=red               | is no option of an address
             claviger://h?tls                      | lacks a value
             claviger://h?tls=                     | lacks a value
-            claviger://h?tls=maybe                | neither on nor off
+            claviger://h?tls=maybe                | not true or false
             claviger://h?tls=off&ca=a.pem         | tls is off
             claviger://h?cert=c.pem               | key
             claviger://h?key=k.pem                | cert
             claviger://h?label=a&label=b          | twice
             claviger://h?label=%zz                | label
-            claviger://h?session-ttl=5            | no duration
-            claviger://h?session-ttl=-5s          | no duration
+            claviger://h?session-ttl=5x           | not a duration
+            claviger://h?session-ttl=-5s          | not a duration
             claviger://h?session-ttl=500ms        | 1 s to 10 min
             claviger://h?session-ttl=1h           | 1 s to 10 min
             claviger://h?connect-timeout=0s       | connect timeout
             claviger://h?connect-timeout=999h     | connect timeout
+            claviger://${HOST}                    | placeholder
+            claviger://h?ca=${DIR}/ca.pem         | placeholder
+            claviger+unix:$RUNTIME/socket         | placeholder
             claviger://h?password-file=/no/such   | /no/such
             """)
     void badAddresses(String uri, String told) {
@@ -95,6 +98,19 @@ class RemoteConfigTest {
                 .hasMessageContaining(told)
                 .message()
                 .doesNotContain("\n");
+    }
+
+    @Test
+    void valuesAreReadAsOnTheCommandLine(@TempDir Path folder) throws IOException {
+        Path secret = Files.writeString(folder.resolve("secret"), "\uFEFFsesame \r\n\r\n");
+        RemoteConfig config = RemoteConfig.parse("\"claviger://a, b?session-ttl=30&connect-timeout=1m30s&tls=Yes"
+                + "&ca=~/ca.pem&label=a%20&password-file=" + secret + "\"\r");
+        assertThat(config.servers()).hasToString("[a:7654, b:7654]");
+        assertThat(config.sessionTtl()).hasSeconds(30);
+        assertThat(config.connectTimeout()).hasSeconds(90);
+        assertThat(config.tls().orElseThrow().ca().orElseThrow()).isAbsolute().hasFileName("ca.pem");
+        assertThat(config.label()).isEqualTo("a ");
+        assertThat(config.password()).contains("sesame");
     }
 
     @Test

@@ -83,7 +83,8 @@ public final class StrayCharacters {
 
     private static boolean isQuoted(String text) {
         int kind = text.length() < 2 ? -1 : OPENING.indexOf(text.charAt(0));
-        return kind >= 0 && text.charAt(text.length() - 1) == CLOSING.charAt(kind);
+        // The marks at the ends of 'a', 'b' are no pair.
+        return kind >= 0 && text.indexOf(CLOSING.charAt(kind), 1) == text.length() - 1;
     }
 
     private static String name(char c) {

@@ -1,18 +1,22 @@
 package io.claviger.spi;
 
+import io.claviger.internal.Booleans;
+import io.claviger.internal.Durations;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.Function;
 
 /**
  * The options in the query of an address: {@code NAME=VALUE&NAME=VALUE}. {@code %} and {@code +} are decoded as in a
- * URL. Immutable. Example:
+ * URL. Stray characters around a name or a value are removed, unless they are escaped. Immutable. Example:
  *
  * <pre>{@code
  * AddressOptions options = AddressOptions.parse("lease=20s&token=off", "a table", List.of("lease", "token"));
@@ -23,8 +27,7 @@ import java.util.regex.Pattern;
  * the option.
  */
 public final class AddressOptions {
-    private static final Pattern DURATION = Pattern.compile("([0-9]{1,9})(ms|s|m|h)");
-
+    /** The values as they stand in the address. */
     private final Map<String, String> values;
 
     private AddressOptions(Map<String, String> values) {
@@ -48,17 +51,19 @@ public final class AddressOptions {
         Map<String, String> values = new LinkedHashMap<>();
         for (String pair : query.split("&", -1)) {
             int equals = pair.indexOf('=');
-            String name = equals < 0 ? pair : pair.substring(0, equals);
+            String name = StrayCharacters.trim(equals < 0 ? pair : pair.substring(0, equals));
+            String value = equals < 0 ? "" : pair.substring(equals + 1);
             if (!known.contains(name)) {
-                throw new IllegalArgumentException(
-                        "'" + name + "' is no option of " + place + "; there are " + String.join(", ", known));
+                throw new IllegalArgumentException(StrayCharacters.quoted(name) + " is no option of " + place
+                        + "; there are " + String.join(", ", known));
             }
             // An empty value is an error. Otherwise a script with an unset variable could turn off encryption, for
             // example.
-            if (equals < 0 || equals == pair.length() - 1) {
+            if (StrayCharacters.remove(value).isEmpty()) {
                 throw new IllegalArgumentException("the option '" + name + "' lacks a value: " + name + "=…");
             }
-            if (values.put(name, decoded(name, pair.substring(equals + 1))) != null) {
+            decoded(name, value);
+            if (values.put(name, value) != null) {
                 throw new IllegalArgumentException("the option '" + name + "' is given twice");
             }
         }
@@ -70,50 +75,66 @@ public final class AddressOptions {
             return URLDecoder.decode(value, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException bad) {
             throw new IllegalArgumentException(
-                    name + ": '" + value + "' has a % that is not followed by two hexadecimal digits", bad);
+                    name + ": " + StrayCharacters.quoted(value)
+                            + " has a % that is not followed by two hexadecimal digits",
+                    bad);
         }
     }
 
     /** Returns the value of an option; empty if the option is not given. */
     public Optional<String> text(String name) {
-        return Optional.ofNullable(values.get(name));
+        return Optional.ofNullable(values.get(name)).map(value -> decoded(name, StrayCharacters.remove(value)));
     }
 
     /**
-     * Returns the value of an option as a duration, such as {@code 500ms}, {@code 15s}, {@code 2m} or {@code 1h}; empty
-     * if the option is not given.
+     * Returns the value of an option that says where the locks are; empty if the option is not given.
+     *
+     * @throws IllegalArgumentException if the value has stray characters. Without them it would name other locks
+     */
+    public Optional<String> exactText(String name) {
+        String value = values.getOrDefault(name, "");
+        Optional<String> stray = StrayCharacters.describe(value);
+        if (stray.isPresent()) {
+            throw new IllegalArgumentException(name + ": " + StrayCharacters.quoted(value) + " " + stray.get()
+                    + ". Remove that, or escape it as in %20");
+        }
+        return text(name);
+    }
+
+    /**
+     * Returns the value of an option as a duration; empty if the option is not given. A number without a unit counts
+     * seconds.
      *
      * @throws IllegalArgumentException if the value is not a duration
      */
     public Optional<Duration> duration(String name) {
-        return text(name).map(text -> duration(name, text));
-    }
-
-    private static Duration duration(String name, String text) {
-        Matcher matcher = DURATION.matcher(text);
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(name + ": '" + text + "' is no duration such as 500ms, 15s or 2m");
-        }
-        long number = Long.parseLong(matcher.group(1));
-        return switch (matcher.group(2)) {
-            case "ms" -> Duration.ofMillis(number);
-            case "s" -> Duration.ofSeconds(number);
-            case "m" -> Duration.ofMinutes(number);
-            default -> Duration.ofHours(number);
-        };
+        return read(name, Durations::parse);
     }
 
     /**
-     * Returns the value of an option that is {@code on} or {@code off}, or {@code true} or {@code false}; empty if the
-     * option is not given.
+     * Returns the value of an option as a boolean; empty if the option is not given.
      *
-     * @throws IllegalArgumentException if the value is none of these
+     * @throws IllegalArgumentException if the value is not a boolean
      */
     public Optional<Boolean> flag(String name) {
-        return text(name).map(text -> switch (text) {
-            case "on", "true" -> true;
-            case "off", "false" -> false;
-            default -> throw new IllegalArgumentException(name + ": '" + text + "' is neither on nor off");
-        });
+        return read(name, Booleans::parse);
+    }
+
+    /**
+     * Returns the value of an option as a file; empty if the option is not given.
+     *
+     * @throws IllegalArgumentException if the value is not a file name, or has a placeholder
+     */
+    public Optional<Path> file(String name) {
+        return read(name, text -> new FileNames(System.getenv()).file(text));
+    }
+
+    private <T> Optional<T> read(String name, Function<String, T> reader) {
+        Optional<String> text = text(name);
+        try {
+            return text.map(reader);
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException(name + ": " + wrong.getMessage(), wrong);
+        }
     }
 }

@@ -55,13 +55,13 @@ class AddressOptionsTest {
 
     @Test
     void wrongValues_areNamedWithWhatIsRight() {
-        for (String bad : List.of("15", "s", "-5s", "1.5s", "15S", "9999999999s")) {
+        for (String bad : List.of("s", "-5s", "1,5s", "15x", "1m30")) {
             assertThatThrownBy(() -> parse("lease=" + bad).duration("lease"))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessage("lease: '" + bad + "' is no duration such as 500ms, 15s or 2m");
+                    .hasMessageStartingWith("lease: '" + bad + "' is not a duration such as 500ms");
         }
         assertThatThrownBy(() -> parse("token=maybe").flag("token"))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("token: 'maybe' is neither on nor off");
+                .hasMessage("token: 'maybe' is not true or false");
     }
 }

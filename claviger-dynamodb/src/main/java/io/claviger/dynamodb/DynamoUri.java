@@ -1,10 +1,10 @@
 package io.claviger.dynamodb;
 
+import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.AddressOptions;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
-import java.util.Locale;
 
 /** Parses an address {@code dynamodb:TABLE?OPTION=VALUE&…}. */
 final class DynamoUri {
@@ -16,17 +16,21 @@ final class DynamoUri {
 
     private DynamoUri() {}
 
-    static DynamoConfig parse(String uri) {
+    static DynamoConfig parse(String text) {
+        // The end of the text may belong to the partition, whose stray characters are refused.
+        String uri = text.startsWith(SCHEME) && text.contains("partition=") ? text : StrayCharacters.remove(text);
         String start = SCHEME + ":";
         if (!uri.startsWith(start) || uri.length() == start.length()) {
-            throw new IllegalArgumentException("'" + uri + "' names no table: " + FORM);
+            throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " names no table: " + FORM);
         }
         String rest = uri.substring(start.length());
         int question = rest.indexOf('?');
         AddressOptions options = question < 0
                 ? AddressOptions.none()
                 : AddressOptions.parse(rest.substring(question + 1), "a table", OPTIONS);
-        return apply(options, DynamoConfig.builder(question < 0 ? rest : rest.substring(0, question)))
+        return apply(
+                        options,
+                        DynamoConfig.builder(StrayCharacters.remove(question < 0 ? rest : rest.substring(0, question))))
                 .build();
     }
 
@@ -37,7 +41,7 @@ final class DynamoUri {
         options.flag("token").filter(on -> !on).ifPresent(off -> builder.withoutTokens());
         options.text("requests-per-second")
                 .ifPresent(value -> builder.requestsPerSecond(number("requests-per-second", value)));
-        options.text("partition").ifPresent(builder::partition);
+        options.exactText("partition").ifPresent(builder::partition);
         options.duration("lease").ifPresent(builder::lease);
         options.text("label").ifPresent(builder::label);
         return builder;
@@ -47,24 +51,26 @@ final class DynamoUri {
         try {
             return new URI(value);
         } catch (URISyntaxException bad) {
-            throw new IllegalArgumentException("endpoint: '" + value + "' is no address like https://HOST:PORT", bad);
+            throw new IllegalArgumentException(
+                    "endpoint: " + StrayCharacters.quoted(value) + " is no address like https://HOST:PORT", bad);
         }
     }
 
     private static DynamoLayout layout(String value) {
         for (DynamoLayout layout : DynamoLayout.values()) {
-            if (layout.name().toLowerCase(Locale.ROOT).equals(value)) {
+            if (layout.name().equalsIgnoreCase(value)) {
                 return layout;
             }
         }
-        throw new IllegalArgumentException("layout: '" + value + "' is none of native, lynk, dynalock");
+        throw new IllegalArgumentException(
+                "layout: " + StrayCharacters.quoted(value) + " is none of native, lynk, dynalock");
     }
 
     private static double number(String name, String value) {
         try {
             return Double.parseDouble(value);
         } catch (NumberFormatException bad) {
-            throw new IllegalArgumentException(name + ": '" + value + "' is no number", bad);
+            throw new IllegalArgumentException(name + ": " + StrayCharacters.quoted(value) + " is no number", bad);
         }
     }
 }

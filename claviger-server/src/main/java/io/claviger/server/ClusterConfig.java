@@ -1,6 +1,8 @@
 package io.claviger.server;
 
 import io.claviger.ServerAddress;
+import io.claviger.internal.ServerLists;
+import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
@@ -69,17 +71,14 @@ public record ClusterConfig(String node, Map<String, ServerAddress> members, Opt
      */
     public static Map<String, ServerAddress> parseMembers(String text) {
         Map<String, ServerAddress> members = new LinkedHashMap<>();
-        for (String member : text.split(",", -1)) {
+        for (String member : ServerLists.split(text)) {
             int equals = member.indexOf('=');
             if (equals < 1) {
-                throw new IllegalArgumentException(
-                        "'" + member + "' is not NAME=HOST:PORT, as in a=lock1:7660,b=lock2:7660,c=lock3:7660");
+                throw new IllegalArgumentException(StrayCharacters.quoted(member)
+                        + " is not NAME=HOST:PORT, as in a=lock1:7660,b=lock2:7660,c=lock3:7660");
             }
             String name = member.substring(0, equals).strip();
-            if (members.put(
-                            name,
-                            ServerAddress.parse(member.substring(equals + 1).strip(), DEFAULT_PORT))
-                    != null) {
+            if (members.put(name, ServerAddress.parse(member.substring(equals + 1), DEFAULT_PORT)) != null) {
                 throw new IllegalArgumentException("node '" + name + "' is there twice");
             }
         }

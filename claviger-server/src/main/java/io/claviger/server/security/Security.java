@@ -139,7 +139,8 @@ public final class Security {
         }
 
         /**
-         * Sets the password that clients must send.
+         * Sets the password that clients must send. They may leave out blanks and quotation marks around it. Line ends
+         * around it are ignored.
          *
          * @throws IllegalArgumentException if the text is empty, too long or has control characters; the message does
          *     not contain the text
@@ -151,8 +152,8 @@ public final class Security {
         }
 
         /**
-         * Sets a file with the password, which is read at the start of the server. A line end after the password is
-         * ignored.
+         * Sets a file with the password, which is read at the start of the server. Its content is read like the text of
+         * {@link #password}.
          */
         public Builder passwordFile(Path file) {
             this.passwordFile = file;

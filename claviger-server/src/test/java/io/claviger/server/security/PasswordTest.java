@@ -3,6 +3,7 @@ package io.claviger.server.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.internal.Passwords;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +27,7 @@ class PasswordTest {
     void matchesItselfOnly() {
         Password password = Password.of("pä,ss: word ");
         assertThat(password.matches(bytes("pä,ss: word "))).isTrue();
-        for (String other : new String[] {"", "p", "pä,ss: word", "pä,ss: word  ", "Pä,ss: word "}) {
+        for (String other : new String[] {"", "p", "pä,ss:word", "pä,ss: word  ", "Pä,ss: word "}) {
             assertThat(password.matches(bytes(other))).as(other).isFalse();
         }
     }
@@ -43,7 +44,7 @@ class PasswordTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"secret", "secret\n", "secret\r\n"})
+    @ValueSource(strings = {"secret", "secret\n", "secret\r\n", "secret\n\n", "\uFEFFsecret \r\n"})
     void aLineEndOfTheFileDoesNotBelongToIt(String content) throws Exception {
         Path file = Files.writeString(folder.resolve("p"), content);
         assertThat(Password.read(file).matches(bytes("secret"))).isTrue();
@@ -56,7 +57,7 @@ class PasswordTest {
                 "''        | the password is empty",
                 "'\n'      | the password is empty",
                 "'a\nb\n'  | a line break or another control character",
-                "'a\n\n'   | a line break or another control character"
+                "'a\tb\n'  | a line break or another control character"
             })
     void badFile_isNamedAndNotRepeated(String content, String problem) throws Exception {
         Path file = Files.writeString(folder.resolve("p"), content);
@@ -64,6 +65,17 @@ class PasswordTest {
                 .isInstanceOf(BadSecurityFileException.class)
                 .hasMessageStartingWith("password file " + file + ": ")
                 .hasMessageContaining(problem);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\uFEFFsecret", "secret ", " secret", "\"secret\""})
+    void aClientMayAlsoSendTheLineAsItStands(String line) throws Exception {
+        Path file = Files.writeString(folder.resolve("p"), line + "\r\n");
+        for (Password password : new Password[] {Password.read(file), Password.of(line)}) {
+            assertThat(password.matches(bytes("secret"))).isTrue();
+            assertThat(password.matches(bytes(line))).isTrue();
+            assertThat(password.matches(bytes(line + " "))).isFalse();
+        }
     }
 
     @Test
@@ -75,7 +87,7 @@ class PasswordTest {
         assertThatThrownBy(() -> Password.read(binary)).hasMessageEndingWith("is not UTF-8");
         Path zero = Path.of("/dev/zero");
         assertThatThrownBy(() -> Password.read(zero)).hasMessageEndingWith("is not a regular file");
-        Path large = Files.writeString(folder.resolve("l"), "x".repeat(Password.MAX_BYTES + 1));
+        Path large = Files.writeString(folder.resolve("l"), "x".repeat(Passwords.MAX_BYTES + 1));
         assertThatThrownBy(() -> Password.read(large)).hasMessageContaining("longer than 4096 bytes");
     }
 }

@@ -1,0 +1,229 @@
+package io.claviger.internal;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Reads the names of files and directories. A leading {@code ~}, {@code $HOME} or <code>${HOME}</code> stands for the
+ * home directory. Any other placeholder is refused, unless a file really has that name.
+ */
+public final class FileNames {
+    /** The folder of names that start from the working directory. They stay relative. */
+    public static final Path WORKING_DIRECTORY = Path.of("");
+
+    private static final List<String> HOME_WORDS = List.of("~", "$HOME", "${HOME}");
+    private static final int MAX_CHARACTERS = 4_096;
+
+    private final String homeVariable;
+    private final String homeOfAccount;
+
+    /** Creates a reader that takes the home directory from {@code HOME}, or else from the user's account. */
+    public FileNames(Map<String, String> environment) {
+        this(environment.getOrDefault("HOME", ""), System.getProperty("user.home", ""));
+    }
+
+    FileNames(String homeVariable, String homeOfAccount) {
+        this.homeVariable = homeVariable;
+        this.homeOfAccount = homeOfAccount;
+    }
+
+    /**
+     * Reads the name of a file that starts from the working directory.
+     *
+     * @throws IllegalArgumentException if the text is not a file name, or has a placeholder
+     */
+    public Path file(String text) {
+        return file(text, WORKING_DIRECTORY);
+    }
+
+    /**
+     * Reads the name of a file. Removes stray characters, unless only the file with exactly the given name exists.
+     *
+     * @param folder the start of a relative name
+     * @throws IllegalArgumentException if the text is not a file name, or has a placeholder
+     */
+    public Path file(String text, Path folder) {
+        Path literal = resolve(folder, text, text);
+        String name = StrayCharacters.remove(text);
+        if (name.equals(text) && homeWord(name).isEmpty()) {
+            refusePlaceholders(name, folder);
+            return literal;
+        }
+        if (exists(literal) && !name.equals(text)) {
+            return literal;
+        }
+        String expanded = expand(name);
+        refusePlaceholders(expanded, folder);
+        Path file = resolve(folder, expanded, text);
+        return exists(literal) && !exists(file) ? literal : file;
+    }
+
+    /**
+     * Reads the name of a server's data directory. A server in another directory would grant the locks of this one a
+     * second time. So stray characters are refused, and so is a home directory whose literal name holds data.
+     *
+     * @param folder the start of a relative name
+     * @throws IllegalArgumentException if the text does not name one directory beyond doubt
+     */
+    public Path dataDirectory(String text, Path folder) {
+        Path literal = resolve(folder, text, text);
+        refuseStrayCharacters(text, folder);
+        String expanded = expand(text);
+        Optional<String> first = Placeholders.find(expanded.substring(0, endOfPart(expanded, 0)), true);
+        if (first.isPresent()) {
+            throw placeholder(text, first.get(), holdsData(literal) ? ". There is data in " + shown(literal) : "");
+        }
+        refusePlaceholders(expanded, folder);
+        Path directory = resolve(folder, expanded, text);
+        if (!expanded.equals(text)) {
+            refuseStrayCharacters(expanded, folder);
+            refuseData(text, literal, directory);
+            refuseData(text, Path.of(text), directory);
+        }
+        return directory;
+    }
+
+    /**
+     * Returns a default data directory.
+     *
+     * @param below its path in the home directory, beginning with a slash
+     * @throws IllegalArgumentException if the home directory is missing or in doubt
+     */
+    public Path defaultInHome(String below) {
+        try {
+            return dataDirectory(expand("~" + below), WORKING_DIRECTORY);
+        } catch (IllegalArgumentException wrong) {
+            Path literal = Path.of(homeOfAccount + below);
+            throw !literal.isAbsolute() && holdsData(literal)
+                    ? new IllegalArgumentException(wrong.getMessage() + ". There is data in " + shown(literal), wrong)
+                    : wrong;
+        }
+    }
+
+    /** Returns whether a directory exists and is not empty, or cannot be read. */
+    private static boolean holdsData(Path directory) {
+        if (!Files.isDirectory(directory)) {
+            return false;
+        }
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+            return files.iterator().hasNext();
+        } catch (IOException unreadable) {
+            return true;
+        }
+    }
+
+    private String expand(String name) {
+        String word = homeWord(name);
+        if (word.isEmpty()) {
+            return name;
+        }
+        Optional<String> stray = StrayCharacters.describe(homeVariable);
+        if (stray.isPresent()) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(name) + " needs the variable HOME, which "
+                    + stray.get() + ". Correct HOME, or write an absolute path");
+        }
+        // Java's home directory is "?" for a user without an account.
+        String home = new File(homeVariable).isAbsolute() ? homeVariable : homeOfAccount;
+        if (!new File(home).isAbsolute()) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(name)
+                    + " needs a home directory, but this user has none. Set HOME, or write an absolute path");
+        }
+        return home + name.substring(word.length());
+    }
+
+    /** Returns the first part of a name if it stands for the home directory; otherwise an empty text. */
+    private static String homeWord(String name) {
+        String first = name.substring(0, endOfPart(name, 0));
+        return HOME_WORDS.contains(first) ? first : "";
+    }
+
+    private static void refusePlaceholders(String name, Path folder) {
+        for (int start = 0; start < name.length(); start = endOfPart(name, start) + 1) {
+            int end = endOfPart(name, start);
+            Optional<String> found = Placeholders.find(name.substring(start, end), start == 0);
+            if (found.isPresent() && !exists(resolve(folder, name.substring(0, end), name))) {
+                throw placeholder(name, found.get(), "");
+            }
+        }
+    }
+
+    private static void refuseStrayCharacters(String name, Path folder) {
+        Optional<String> stray = describeStray(name);
+        for (int start = 0; stray.isEmpty() && start < name.length(); start = endOfPart(name, start) + 1) {
+            int end = endOfPart(name, start);
+            Optional<String> ofPart = describeStray(name.substring(start, end));
+            if (ofPart.isPresent() && !exists(resolve(folder, name.substring(0, end), name))) {
+                stray = Optional.of("has a part that " + ofPart.get());
+            }
+        }
+        if (stray.isPresent()) {
+            Path literal = resolve(folder, name, name);
+            throw new IllegalArgumentException(StrayCharacters.quoted(name) + " " + stray.get() + ". Correct the name"
+                    + (holdsData(literal) ? ", and move the data that is in " + shown(literal) : ""));
+        }
+    }
+
+    private static Optional<String> describeStray(String text) {
+        Optional<String> stray = StrayCharacters.describe(text);
+        boolean hasMark = !text.isEmpty() && (StrayCharacters.isQuotationMark(text.charAt(0)) || text.endsWith("\""));
+        return stray.isEmpty() && hasMark ? Optional.of("has a stray quotation mark") : stray;
+    }
+
+    private static void refuseData(String text, Path literal, Path directory) {
+        if (holdsData(literal) && !isSame(literal, directory)) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(text) + " means " + shown(directory)
+                    + ", but there is data in " + shown(literal)
+                    + ". Move the data, or write the absolute path of the directory to use");
+        }
+    }
+
+    private static boolean isSame(Path one, Path other) {
+        try {
+            return Files.isSameFile(one, other);
+        } catch (IOException missing) {
+            return false;
+        }
+    }
+
+    private static int endOfPart(String name, int start) {
+        int end = start;
+        while (end < name.length() && name.charAt(end) != '/' && name.charAt(end) != File.separatorChar) {
+            end++;
+        }
+        return end;
+    }
+
+    private static boolean exists(Path file) {
+        return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static Path resolve(Path folder, String name, String given) {
+        String wrong = " is not a file name";
+        if (name.isEmpty() || name.length() > MAX_CHARACTERS) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(given) + wrong);
+        }
+        try {
+            return folder.resolve(name);
+        } catch (InvalidPathException invalid) {
+            throw new IllegalArgumentException(StrayCharacters.quoted(given) + wrong, invalid);
+        }
+    }
+
+    private static String shown(Path file) {
+        return StrayCharacters.quoted(file.toAbsolutePath().toString());
+    }
+
+    private static IllegalArgumentException placeholder(String name, String placeholder, String more) {
+        return new IllegalArgumentException(StrayCharacters.quoted(name) + " has the placeholder "
+                + StrayCharacters.quoted(placeholder)
+                + ", which Claviger does not expand. Write an absolute path, or one that begins with ~/" + more);
+    }
+}

@@ -1,0 +1,57 @@
+package io.claviger.internal;
+
+import java.util.Optional;
+
+/** Finds the placeholders that a shell, systemd, Windows, Spring or a template should have replaced. */
+final class Placeholders {
+    /** The shortest name between two percent signs. Two letters may be an escape of a URL. */
+    private static final int SHORTEST_WINDOWS_NAME = 3;
+
+    private Placeholders() {}
+
+    /**
+     * Returns the first placeholder in one part of a path, up to the end of the part.
+     *
+     * @param isFirst whether the path begins with this part
+     */
+    static Optional<String> find(String part, boolean isFirst) {
+        // "?" is what Java puts into ${user.home} for a user without an account.
+        if ((isFirst && (part.startsWith("~") || part.equals("?"))) || (part.startsWith("<") && part.endsWith(">"))) {
+            return Optional.of(part);
+        }
+        for (int at = 0; at < part.length(); at++) {
+            if (isVariable(part, at) || isSpecifier(part, at)) {
+                return Optional.of(part.substring(at));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns whether {@code $NAME}, <code>${</code>, {@code $(} or <code>{{</code> begins at an index. */
+    static boolean isVariable(String text, int at) {
+        return text.startsWith("${", at)
+                || text.startsWith("$(", at)
+                || text.startsWith("{{", at)
+                || (text.charAt(at) == '$' && lettersAfter(text, at) > 0);
+    }
+
+    /** Returns whether {@code %h} or {@code %NAME%} begins at an index. */
+    private static boolean isSpecifier(String text, int at) {
+        if (text.charAt(at) != '%') {
+            return false;
+        }
+        int letters = lettersAfter(text, at);
+        int end = at + 1 + letters;
+        return letters == 1
+                ? end == text.length() || !Character.isDigit(text.charAt(end))
+                : letters >= SHORTEST_WINDOWS_NAME && text.startsWith("%", end);
+    }
+
+    private static int lettersAfter(String text, int at) {
+        int end = at + 1;
+        while (end < text.length() && (Character.isLetter(text.charAt(end)) || text.charAt(end) == '_')) {
+            end++;
+        }
+        return end - at - 1;
+    }
+}
