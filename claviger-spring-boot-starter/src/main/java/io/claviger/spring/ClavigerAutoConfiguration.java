@@ -2,6 +2,8 @@ package io.claviger.spring;
 
 import io.claviger.LockClient;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.Passwords;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.shedlock.ClavigerLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
@@ -15,7 +17,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -25,6 +26,7 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.integration.support.locks.DistributedLock;
@@ -38,8 +40,8 @@ import org.springframework.util.ClassUtils;
 class ClavigerAutoConfiguration {
 
     @Bean
-    static EmptyProperties clavigerEmptyProperties() {
-        return new EmptyProperties();
+    static FenceProperty clavigerFenceProperty(Environment environment) {
+        return new FenceProperty(environment);
     }
 
     @Bean
@@ -89,12 +91,12 @@ class ClavigerAutoConfiguration {
 
         private static LockClient open(ClavigerProperties settings, String program) {
             String password = settings.password();
-            if (settings.url().startsWith("claviger")) {
+            if (StrayCharacters.remove(settings.url()).startsWith("claviger")) {
                 RemoteConfig.Builder config = RemoteConfig.parse(settings.url()).toBuilder();
                 // Connects on first use, so that the application also starts without a server.
                 config.program(program).lazy(true);
                 if (password != null) {
-                    config.password(password);
+                    config.password(Passwords.parse(password));
                 }
                 return config.build().connect();
             }
@@ -132,9 +134,7 @@ class ClavigerAutoConfiguration {
         static final class IsOn implements Condition {
             @Override
             public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-                return Boolean.TRUE.equals(Binder.get(context.getEnvironment())
-                        .bind("claviger.fence", Boolean.class)
-                        .orElse(false));
+                return FenceProperty.read(context.getEnvironment());
             }
         }
 

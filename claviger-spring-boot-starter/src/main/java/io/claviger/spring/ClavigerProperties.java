@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import io.claviger.internal.StrayCharacters;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -20,7 +21,7 @@ record ClavigerProperties(
     static final String DEFAULT_URL = "claviger://localhost";
 
     ClavigerProperties {
-        url = url.isBlank() ? DEFAULT_URL : url;
-        password = password == null || password.isEmpty() ? null : password;
+        url = StrayCharacters.remove(url).isEmpty() ? DEFAULT_URL : url;
+        password = password == null || password.lines().allMatch(String::isEmpty) ? null : password;
     }
 }

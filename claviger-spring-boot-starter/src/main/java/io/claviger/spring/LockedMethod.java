@@ -4,9 +4,12 @@ import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.internal.Durations;
+import io.claviger.internal.StrayCharacters;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,7 +17,6 @@ import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.util.ClassUtils;
@@ -132,7 +134,10 @@ final class LockedMethod {
 
     private Optional<Duration> duration(String text) {
         String value = placeholders.apply(text);
-        return value.isBlank() ? Optional.empty() : Optional.of(DurationStyle.detectAndParse(value));
+        // A number without a unit counts milliseconds, as everywhere in Spring.
+        return StrayCharacters.remove(value).isEmpty()
+                ? Optional.empty()
+                : Optional.of(Durations.parseAnyLength(value, ChronoUnit.MILLIS));
     }
 
     /** Returns the method for messages, such as {@code @Locked on Orders.pay}. */

@@ -7,8 +7,11 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.security.Security;
 import io.claviger.shedlock.ClavigerLockProvider;
 import io.claviger.testkit.FaultProxy;
+import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +19,7 @@ import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
@@ -105,7 +109,7 @@ class AutoConfigurationTest {
 
     @Test
     void everySpellingOfTrueSwitchesTheFenceOn() {
-        for (String on : List.of("on", "yes", "1", "TRUE")) {
+        for (String on : List.of("on", "yes", "1", "TRUE", "y", "\"true\"")) {
             runner.withPropertyValues("claviger.url=local:", "claviger.fence=" + on)
                     .run(context -> assertThat(context).as(on).hasBean("clavigerFence"));
         }
@@ -134,6 +138,38 @@ class AutoConfigurationTest {
                 .run(context -> assertThat(
                                 context.getBean(ClavigerProperties.class).url())
                         .isEqualTo("claviger://localhost"));
+    }
+
+    @Test
+    void valuesAreReadAsOnTheCommandLine() throws Exception {
+        try (ClavigerServer server = ClavigerServer.start(ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(ServerConfig.OFF)
+                .security(Security.builder().password("sesame").build())
+                .build())) {
+            int port = server.fronts().get(0).address().getPort();
+            runner.withPropertyValues("claviger.url='claviger://localhost:" + port + "'", "claviger.password='sesame'")
+                    .run(context -> assertThat(context.getBean(LockClient.class).holders("a"))
+                            .isEmpty());
+        }
+        assertThat(maxWait("typed")).hasMinutes(90);
+        assertThat(maxWait("bare")).hasMillis(500);
+    }
+
+    private static Duration maxWait(String name) throws NoSuchMethodException {
+        Method method = Waits.class.getMethod(name);
+        Locked settings = Objects.requireNonNull(method.getAnnotation(Locked.class));
+        return new LockedMethod(method, settings, text -> text, new DefaultListableBeanFactory())
+                .maxWait()
+                .orElseThrow();
+    }
+
+    static class Waits {
+        @Locked(value = "a", maxWait = "1h 30min")
+        public void typed() {}
+
+        @Locked(value = "a", maxWait = "500")
+        public void bare() {}
     }
 
     @Test
@@ -179,6 +215,8 @@ class AutoConfigurationTest {
     void aMistakeInThePropertiesStopsTheApplication() {
         assertRefused("claviger.ulr=local:", "claviger.ulr");
         assertRefused("claviger.fence=ture", "ture");
+        assertRefused("claviger.url=claviger://${LOCK_HOST}", "it has a placeholder");
+        assertRefused("claviger.url=claviger://a?ca=${CERTS}/ca.pem", "has the placeholder '${CERTS}'");
         runner.withPropertyValues("claviger.ulr=local:")
                 .run(context -> assertThat(new UnknownPropertyAnalyzer()
                                 .analyze(Objects.requireNonNull(context.getStartupFailure())))

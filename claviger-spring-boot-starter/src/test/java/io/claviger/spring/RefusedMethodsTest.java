@@ -103,7 +103,7 @@ class RefusedMethodsTest {
                 .contains("{#order.idd}: RefusedMethodsTest.Order has no property 'idd'");
         assertThat(messages.get("hasNoEnd")).contains("No ending suffix '}' for expression");
         assertThat(messages.get("hasAnUnknownPlaceholder")).contains("resolve placeholder 'region'");
-        assertThat(messages.get("hasNoDuration")).contains("'ten minutes' is not a valid duration");
+        assertThat(messages.get("hasNoDuration")).contains("'ten minutes' is not a duration");
         assertThat(messages.get("hasAShortLease")).contains("a lease lasts from PT0.01S");
         assertThat(messages.get("hasTooManyPermits")).contains("'permits' is 2, but must be from 1");
         assertThat(messages.get("hasReadersAndPermits")).contains("readers and writers has no 'capacity'");
