@@ -127,6 +127,7 @@ final class ClavigerCommand extends GroupCommand {
         }
         complete(root, new ArgumentRules());
         Converters.register(claviger);
+        Converters.registerFiles(claviger, context.environment());
         OptionSources sources = new OptionSources(context.environment(), context.folders());
         UsageErrors errors = new UsageErrors(sources);
         return claviger
@@ -137,7 +138,7 @@ final class ClavigerCommand extends GroupCommand {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 // By default, picocli reads more arguments from a file if an argument begins with '@'.
                 .setExpandAtFiles(false)
-                .setExecutionStrategy(parsed -> execute(parsed, context))
+                .setExecutionStrategy(parsed -> execute(parsed, context, sources))
                 .setParameterExceptionHandler((wrong, args) -> {
                     CommandLine command = wrong.getCommandLine();
                     complain(command, errors.describe(wrong));
@@ -182,7 +183,7 @@ final class ClavigerCommand extends GroupCommand {
         }
     }
 
-    private static int execute(ParseResult parsed, CliContext context) {
+    private static int execute(ParseResult parsed, CliContext context, OptionSources sources) {
         Integer help = CommandLine.executeHelpRequest(parsed);
         if (help != null) {
             return help;
@@ -190,6 +191,9 @@ final class ClavigerCommand extends GroupCommand {
         List<CommandLine> commands = parsed.asCommandLineList();
         CommandLine last = commands.get(commands.size() - 1);
         warnings(parsed.commandSpec(), context).forEach(warning -> complain(last, warning));
+        for (String warning : sources.warnings()) {
+            complain(last, warning);
+        }
         return new RunLast().execute(parsed);
     }
 

@@ -34,7 +34,7 @@ class RunOptionsTest {
                     run --wait -5s a -- true                     | --wait '-5s' is not a duration such as 500ms, 30s
                     run --wait a -- true                         | --wait 'a' is not a duration
                     run --wait 5x a -- true                      | --wait '5x' is not a duration such as 500ms, 30s
-                    run --wait=1.5s a -- true                    | --wait '1.5s' is not a duration
+                    run --wait=1,5s a -- true                    | --wait '1,5s' is not a duration
                     run --wait 5s --no-wait a -- true            | --wait cannot be combined with --no-wait
                     run --wait -- true                           | --wait needs a value: --wait 30s
                     run --wait 1s --wait 2s a -- true            | --wait is given twice

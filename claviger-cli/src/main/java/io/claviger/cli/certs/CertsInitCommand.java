@@ -5,6 +5,7 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.ClientFiles;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.YamlNames;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
@@ -82,11 +83,12 @@ final class CertsInitCommand extends FilesCommand {
             create(folder.resolve(file.getKey()), file.getValue());
         }
         out().println("made certificates and configuration files in " + TerminalText.of(folder.toString()));
-        configure(folder.resolve(ServeCommand.FILE), SERVER_LINES);
+        configure(YamlNames.in(folder, ServeCommand.FILE), SERVER_LINES);
         // The last file, because clients on this host use it at once.
-        configure(folder.resolve(ClientFiles.NAME), "url: " + ConfigFile.yaml(url()) + "\n" + CLIENT_LINES);
+        configure(YamlNames.in(folder, ClientFiles.NAME), "url: " + ConfigFile.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
-        String config = LockWords.argument(folder.resolve(ServeCommand.FILE).toString());
+        String config =
+                LockWords.argument(YamlNames.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

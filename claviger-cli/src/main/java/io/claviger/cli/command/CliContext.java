@@ -1,6 +1,8 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.process.Signals;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;
@@ -38,8 +40,14 @@ public record CliContext(
 
     /** Returns the folder with the user's configuration; empty if the user has no home directory. */
     public Optional<Path> userFolder() {
-        String home = environment.getOrDefault("HOME", "");
-        return home.startsWith("/") ? Optional.of(Path.of(home, ".config", "claviger")) : Optional.empty();
+        String home = StrayCharacters.remove(environment.getOrDefault("HOME", ""));
+        try {
+            return home.startsWith("/")
+                    ? Optional.of(new FileNames(environment).file(home).resolve(".config/claviger"))
+                    : Optional.empty();
+        } catch (IllegalArgumentException placeholder) {
+            return Optional.empty();
+        }
     }
 
     /** Returns the folders with configuration files, the most important one first. */

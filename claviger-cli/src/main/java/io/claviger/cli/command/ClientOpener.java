@@ -1,16 +1,19 @@
 package io.claviger.cli.command;
 
 import io.claviger.LockClient;
+import io.claviger.ServerAddress;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.Durations;
+import io.claviger.internal.Passwords;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Optional;
 
 /** Opens the clients for the URLs of servers and DynamoDB tables. */
@@ -20,7 +23,7 @@ public final class ClientOpener implements Connection.Opener {
     private static final String LOCAL = "local:";
 
     private static final Duration LONGEST_SESSION = Duration.ofMinutes(10);
-    private static final int MAX_PASSWORD_FILE = 4_096;
+    private static final int MAX_PASSWORD_FILE = 64 * 1024;
 
     @Override
     public LockClient open(Connection connection) {
@@ -36,7 +39,10 @@ public final class ClientOpener implements Connection.Opener {
             try {
                 return LockClient.connect(url);
             } catch (IllegalArgumentException e) {
-                throw badUrl(connection, "is not a URL of locks: " + e.getMessage());
+                boolean isUnknownScheme = String.valueOf(e.getMessage()).startsWith("no backend");
+                throw isUnknownScheme
+                        ? notAServer(connection, ", claviger+unix:/PATH for a socket, or dynamodb:TABLE")
+                        : badUrl(connection, "is not a URL of locks: " + e.getMessage());
             }
         }
         return config(connection).connect();
@@ -56,6 +62,17 @@ public final class ClientOpener implements Connection.Opener {
         return url.startsWith(REMOTE) || url.startsWith(SOCKET);
     }
 
+    private static BadOptionException notAServer(Connection connection, String otherForms) {
+        String url = connection.url();
+        String http = url.startsWith("http://") || url.startsWith("https://")
+                ? ". Commands do not use the HTTP port of the console"
+                : "";
+        return badUrl(
+                connection,
+                "is not a server" + http + ". Write HOST:PORT (by default the port is " + ServerAddress.DEFAULT_PORT
+                        + ")" + otherForms);
+    }
+
     public static BadOptionException badUrl(Connection connection, String problem) {
         return new BadOptionException("--url", "'" + connection.options().url + "' " + problem);
     }
@@ -71,7 +88,7 @@ public final class ClientOpener implements Connection.Opener {
             throw badUrl(connection, "is a DynamoDB table, but " + connection.program() + " needs a server");
         }
         if (!isServer(connection.url())) {
-            throw badUrl(connection, "is not a server. Write HOST:PORT, or claviger+unix:/PATH for a socket");
+            throw notAServer(connection, ", or claviger+unix:/PATH for a socket");
         }
         RemoteConfig config = config(connection);
         try {
@@ -100,7 +117,8 @@ public final class ClientOpener implements Connection.Opener {
             builder.tls(tls(options, config.tls()));
         }
         options.password
-                .or(() -> options.passwordFile.map(ClientOpener::firstLine))
+                .map(ClientOpener::password)
+                .or(() -> options.passwordFile.map(ClientOpener::passwordOfFile))
                 .ifPresent(builder::password);
         try {
             builder.sessionTtl(sessionTtl(connection, config));
@@ -151,19 +169,25 @@ public final class ClientOpener implements Connection.Opener {
         return file;
     }
 
-    private static String firstLine(Path file) {
+    private static String password(String text) {
+        try {
+            return Passwords.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--password", "is invalid: " + e.getMessage());
+        }
+    }
+
+    private static String passwordOfFile(Path file) {
         String option = "--password-file";
         readable(option, Optional.of(file));
-        try (var lines = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
-            char[] text = new char[MAX_PASSWORD_FILE];
-            int length = Math.max(0, lines.read(text));
-            String line = new String(text, 0, length).lines().findFirst().orElse("");
-            if (line.isEmpty()) {
-                throw new BadOptionException(option, "'" + file + "' has no password in its first line");
-            }
-            return line;
+        try (InputStream in = Files.newInputStream(file)) {
+            // One read is enough for a file. A pipe or a terminal may stay open after its first line.
+            byte[] bytes = new byte[MAX_PASSWORD_FILE];
+            return Passwords.ofClientFile(Arrays.copyOf(bytes, Math.max(0, in.read(bytes))));
         } catch (IOException e) {
-            throw new BadOptionException(option, "'" + file + "' cannot be read as UTF-8");
+            throw new BadOptionException(option, "'" + file + "' cannot be read: " + e.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException(option, "'" + file + "': " + e.getMessage());
         }
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.cli.command;
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.client.RemoteAdmin;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.Validity;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,9 +28,9 @@ public record Connection(
         Optional<Duration> grace) {
     static final String DEFAULT_URL = "claviger://localhost:7654";
 
-    /** Matches the URL of a server without its scheme, such as {@code lock1:7654}. */
+    /** Matches the URL of a server without its scheme, such as {@code lock1:7654}. A table's name may be a number. */
     private static final Pattern HOST_ONLY =
-            Pattern.compile("(?!(claviger|dynamodb|local):)([^:/?,\\[\\]]+|\\[[^/\\]]+\\])(:[0-9]+)?([,?].*)?");
+            Pattern.compile("(?s)(?!dynamodb:)([^:/?,\\[\\]]+|\\[[^/\\]]+\\])(:[0-9]+)?/?[\\h\\v\"']*([,?].*)?");
 
     /** The lower limit of {@link #defaultSessionTtl}. */
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(30);
@@ -70,7 +71,12 @@ public record Connection(
 
     /** Returns the complete URL. The user may have left out its scheme. */
     public String url() {
-        return HOST_ONLY.matcher(options.url).matches() ? "claviger://" + options.url : options.url;
+        if (options.url.startsWith(DynamoOpener.SCHEME)) {
+            // The table's reader refuses stray characters in the name of a partition.
+            return options.url;
+        }
+        String url = StrayCharacters.remove(options.url);
+        return HOST_ONLY.matcher(url).matches() ? "claviger://" + url : url;
     }
 
     /** Returns whether the locks are in a DynamoDB table. */

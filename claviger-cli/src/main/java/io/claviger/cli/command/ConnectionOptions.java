@@ -1,6 +1,7 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import java.nio.file.Path;
@@ -42,7 +43,11 @@ public final class ConnectionOptions {
             description = "give up if the server does not answer in time (125)")
     Optional<Duration> connectTimeout = Optional.empty();
 
-    @Option(name = "--label", label = "TEXT", description = "how others see this client, instead of user and host")
+    @Option(
+            name = "--label",
+            label = "TEXT",
+            converter = Converters.Word.class,
+            description = "how others see this client, instead of user and host")
     Optional<String> label = Optional.empty();
 
     /** Returns whether an option asks for TLS. The URL can ask for it too. */

@@ -11,6 +11,7 @@ import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
+import io.claviger.cli.options.YamlNames;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.server.ServerConfig;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
@@ -60,7 +62,14 @@ public final class DoctorCommand extends CliCommand {
         QuietLogs.install();
         Findings findings = new Findings(out(), columns());
         UsageErrors errors = new UsageErrors((OptionSources) spec.defaultValueProvider());
-        existing(ClientFiles.NAME).forEach(found -> findings.ok("The configuration " + found + " can be read"));
+        List<Path> clients = existing(ClientFiles.NAME, findings);
+        clients.forEach(found -> findings.ok("The configuration " + found + " can be read"));
+        if (clients.isEmpty()) {
+            findings.skipped("No configuration: found no " + ClientFiles.NAME + " in "
+                    + context.folders().stream().map(Path::toString).collect(Collectors.joining(" or "))
+                    + (context.userFolder().isEmpty() ? ", and HOME is not set" : "")
+                    + ". Only options, variables and defaults apply");
+        }
         checkSecrets(connection.secretFiles(), findings);
         Set<Integer> usedPorts = new HashSet<>();
         try {
@@ -70,7 +79,7 @@ public final class DoctorCommand extends CliCommand {
         } catch (BadOptionException wrong) {
             findings.fault(errors.describe(wrong, spec));
         }
-        List<Path> servers = file.map(List::of).orElseGet(() -> existing(ServeCommand.FILE));
+        List<Path> servers = file.map(List::of).orElseGet(() -> existing(ServeCommand.FILE, findings));
         servers.forEach(server -> checkServer(findings, errors, usedPorts, "--config", server.toString()));
         if (servers.isEmpty() && !usedPorts.isEmpty()) {
             checkServer(findings, errors, usedPorts);
@@ -78,11 +87,10 @@ public final class DoctorCommand extends CliCommand {
         return findings.faults() == 0 ? 0 : 1;
     }
 
-    private List<Path> existing(String name) {
-        return context.folders().stream()
-                .map(folder -> folder.resolve(name))
-                .filter(Files::exists)
-                .toList();
+    private List<Path> existing(String name, Findings findings) {
+        List<Path> files = YamlNames.existing(context.folders(), name);
+        files.forEach(found -> YamlNames.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
+        return files;
     }
 
     /** Checks the server that {@code claviger serve} starts with these arguments. */

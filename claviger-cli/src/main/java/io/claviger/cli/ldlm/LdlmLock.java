@@ -11,6 +11,8 @@ import io.claviger.client.RemoteAdmin.LockPage;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.server.SocketConfig;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -176,13 +178,22 @@ public final class LdlmLock {
     private static String socket(LockArguments arguments, Map<String, String> environment) throws LockUsageException {
         Optional<String> given = arguments.socket();
         if (given.isPresent() && !given.get().isEmpty()) {
-            requireExists(given.get());
-            return given.get();
+            String socket = file(given.get(), environment);
+            requireExists(socket);
+            return socket;
         }
-        String variable = environment.getOrDefault(SOCKET_VARIABLE, "");
+        String variable = StrayCharacters.remove(environment.getOrDefault(SOCKET_VARIABLE, ""));
         return variable.isEmpty() || variable.equals(USUAL_SOCKET)
                 ? SocketConfig.usualFile(environment).toString()
-                : variable;
+                : file(variable, environment);
+    }
+
+    private static String file(String name, Map<String, String> environment) throws LockUsageException {
+        try {
+            return new FileNames(environment).file(name).toString();
+        } catch (IllegalArgumentException wrong) {
+            throw new LockUsageException("--socket: " + wrong.getMessage());
+        }
     }
 
     private static void requireExists(String socket) throws LockUsageException {

@@ -1,8 +1,9 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.options.OptionSources.Value;
-import java.nio.file.Files;
+import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Finds the connection options in the files {@value #NAME}: first in that of the user, then in that of the host.
+ * Finds the connection options in the files {@value #NAME} or {@code client.yml}: first in that of the user, then in that of the host.
  *
  * <p>Options whose keys begin with the same word come from one source. So {@code --password} on the command line replaces
  * the {@code password-file} of the files, and {@code --tls=false} replaces their certificates.
@@ -29,10 +30,16 @@ public final class ClientFiles {
     private @Nullable List<Map<String, Value>> files;
 
     ClientFiles(List<Path> folders) {
-        this.paths = folders.stream()
-                .map(folder -> folder.resolve(NAME))
-                .filter(Files::exists)
-                .toList();
+        this.paths = YamlNames.existing(folders, NAME);
+    }
+
+    /** Returns the warnings about the files that have been read. */
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        for (Path file : files == null ? List.<Path>of() : paths) {
+            YamlNames.warning(file).ifPresent(warnings::add);
+        }
+        return warnings;
     }
 
     /**
@@ -48,7 +55,7 @@ public final class ClientFiles {
         List<OptionSpec> connection = ofConnection(option.command());
         if (!connection.contains(option)
                 || given.apply(option.command().findOption(URL))
-                        .filter(url -> url.matches(NO_SERVER))
+                        .filter(url -> StrayCharacters.remove(url).matches(NO_SERVER))
                         .isPresent()) {
             return null;
         }

@@ -3,9 +3,11 @@ package io.claviger.cli.options;
 import io.claviger.engine.Limits;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
-import java.nio.file.InvalidPathException;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
@@ -23,7 +25,19 @@ public final class Converters {
         register(line, int.class, Integer.class, Converters::count);
         register(line, long.class, Long.class, Converters::number);
         line.registerConverter(Duration.class, of(Durations::parse));
-        line.registerConverter(Path.class, Converters::path);
+    }
+
+    /** Registers the converter of file names, which needs the home directory. */
+    public static void registerFiles(CommandLine line, Map<String, String> environment) {
+        line.registerConverter(Path.class, of(new FileNames(environment)::file));
+    }
+
+    /** Converts a text that can have no stray characters, such as the name of a host. It removes them. */
+    public static final class Word implements ITypeConverter<String> {
+        @Override
+        public String convert(String text) {
+            return StrayCharacters.remove(text);
+        }
     }
 
     private static <T> void register(
@@ -42,34 +56,23 @@ public final class Converters {
         };
     }
 
-    private static int count(String text) {
+    private static int count(String given) {
+        String text = StrayCharacters.remove(given);
         boolean valid = text.matches("0*[1-9][0-9]{0,9}") && Long.parseLong(text) <= MAX_COUNT;
         check(text, valid, "a whole number from 1 to " + MAX_COUNT);
         return Integer.parseInt(text);
     }
 
-    private static long number(String text) {
+    private static long number(String given) {
+        String text = StrayCharacters.remove(given);
         boolean valid = text.matches("0|[1-9][0-9]{0,15}") && Long.parseLong(text) < Limits.MAX_NUMBER;
         check(text, valid, "a whole number below 2^53");
         return Long.parseLong(text);
     }
 
-    private static Path path(String text) {
-        try {
-            check(text, !text.isEmpty(), "a file name");
-            return Path.of(text);
-        } catch (InvalidPathException e) {
-            throw wrong(text, "a file name");
-        }
-    }
-
     private static void check(String text, boolean valid, String expected) {
         if (!valid) {
-            throw wrong(text, expected);
+            throw new TypeConversionException(StrayCharacters.quoted(text) + " is not " + expected);
         }
-    }
-
-    private static TypeConversionException wrong(String text, String expected) {
-        return new TypeConversionException("'" + text + "' is not " + expected);
     }
 }

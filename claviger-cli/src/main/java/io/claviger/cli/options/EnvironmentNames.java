@@ -1,6 +1,7 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.StrayCharacters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ public final class EnvironmentNames {
         List<String> known = new ArrayList<>(options);
         known.addAll(OTHERS);
         return environment.entrySet().stream()
-                .filter(variable -> variable.getKey().startsWith(OptionSources.PREFIX)
+                .filter(variable -> StrayCharacters.trim(variable.getKey()).startsWith(OptionSources.PREFIX)
                         && !variable.getValue().isEmpty()
                         && !known.contains(variable.getKey())
                         && !KUBERNETES

@@ -1,11 +1,10 @@
 package io.claviger.cli.options;
 
 import io.claviger.cli.process.OneLine;
+import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -28,6 +27,7 @@ import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
 /**
@@ -40,9 +40,11 @@ final class FlatYaml {
     private static final int MAX_BYTES = 64 * 1024;
 
     private final String file;
+    private final Set<String> lists;
 
-    private FlatYaml(String file) {
+    private FlatYaml(String file, Set<String> lists) {
         this.file = file;
+        this.lists = lists;
     }
 
     /**
@@ -55,11 +57,12 @@ final class FlatYaml {
     /**
      * Reads a YAML file. If its name ends with {@code .json}, it may contain tabs as blanks, which YAML does not allow.
      *
+     * @param lists the names whose value may be a list, or a mapping. It is returned as {@code a,b} or {@code a=x,b=y}
      * @return the names and values in the order of the file, each name once
      * @throws BadOptionException if the file cannot be read, is not a flat mapping, repeats a name, or lacks a value
      */
-    static List<Entry> read(String file) {
-        FlatYaml yaml = new FlatYaml(file);
+    static List<Entry> read(String file, Set<String> lists) {
+        FlatYaml yaml = new FlatYaml(file, lists);
         return yaml.compose().map(yaml::all).orElse(List.of());
     }
 
@@ -91,20 +94,22 @@ final class FlatYaml {
                 // Reading from a device or a pipe may block or never end.
                 throw bad(0, attributes.isDirectory() ? "is a directory" : "is not a regular file");
             }
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes(path)))
-                    .toString();
+            return TextFiles.decode(bytes(path));
         } catch (NoSuchFileException e) {
-            throw bad(0, "no such file");
+            throw bad(
+                    0,
+                    "no such file"
+                            + YamlNames.twin(Path.of(file))
+                                    .map(twin -> ". Did you mean " + OneLine.of(twin.toString()) + "?")
+                                    .orElse(""));
         } catch (AccessDeniedException e) {
             throw bad(0, "permission denied. Let this user read it");
-        } catch (CharacterCodingException e) {
-            throw bad(0, "is not UTF-8");
         } catch (FileSystemException e) {
             throw bad(0, "cannot be read: " + e.getReason());
         } catch (IOException | InvalidPathException e) {
             throw bad(0, "cannot be read: " + e.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw bad(0, e.getMessage() + ". Save it with that encoding");
         }
     }
 
@@ -128,19 +133,51 @@ final class FlatYaml {
         Set<String> seen = new HashSet<>();
         for (NodeTuple tuple : mapping.getValue()) {
             int line = line(tuple.getKeyNode());
-            String key = scalar(tuple.getKeyNode()).getValue();
-            ScalarNode value = scalar(tuple.getValueNode());
+            String key = StrayCharacters.trim(scalar(tuple.getKeyNode()).getValue());
             if (!seen.add(key)) {
                 throw bad(line, "key '" + OneLine.of(key) + "' appears twice");
             }
-            if (value.getTag().equals(Tag.NULL)) {
-                throw bad(
-                        line,
-                        "key '" + OneLine.of(key) + "' has no value. Write one after the colon, or remove the line");
-            }
-            entries.add(new Entry(key, value.getValue(), line));
+            Node value = tuple.getValueNode();
+            entries.add(new Entry(key, lists.contains(key) ? list(key, value, line) : value(key, value, line), line));
         }
         return entries;
+    }
+
+    private String list(String key, Node node, int line) {
+        List<String> items = new ArrayList<>();
+        if (node instanceof SequenceNode sequence) {
+            sequence.getValue().forEach(item -> items.add(value(key, item, line(item))));
+        } else if (node instanceof MappingNode mapping && mapping.getValue().size() > 1) {
+            mapping.getValue()
+                    .forEach(item -> items.add(
+                            value(key, item.getKeyNode(), line) + "=" + value(key, item.getValueNode(), line)));
+        } else {
+            return value(key, node, line);
+        }
+        if (items.isEmpty()) {
+            throw noValue(key, line, "");
+        }
+        if (items.subList(0, items.size() - 1).stream().anyMatch(item -> item.contains("?"))) {
+            throw bad(line, "options after '?' are for all servers. Write them once, after the last server");
+        }
+        return String.join(",", items);
+    }
+
+    private String value(String key, Node node, int line) {
+        ScalarNode value = scalar(node);
+        if (value.isPlain() && value.getValue().equals("~")) {
+            throw noValue(key, line, ". In YAML, a ~ alone means no value; the home directory is ~/");
+        }
+        if (value.getTag().equals(Tag.NULL)) {
+            throw noValue(key, line, "");
+        }
+        return value.getValue();
+    }
+
+    private BadOptionException noValue(String key, int line, String more) {
+        return bad(
+                line,
+                "key '" + OneLine.of(key) + "' has no value. Write one after the colon, or remove the line" + more);
     }
 
     private ScalarNode scalar(Node node) {

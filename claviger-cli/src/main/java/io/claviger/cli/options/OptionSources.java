@@ -1,5 +1,8 @@
 package io.claviger.cli.options;
 
+import io.claviger.internal.Booleans;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -25,18 +28,23 @@ import picocli.CommandLine.Model.OptionSpec;
  *       {@link ClientFiles}
  * </ol>
  *
- * <p>An empty environment variable counts as not set, because many tools cannot unset a variable.
+ * <p>An empty environment variable counts as not set, because many tools cannot unset a variable. So does one
+ * with only stray characters, except for a password and a data directory.
  */
 public final class OptionSources implements IDefaultValueProvider {
     public static final String PREFIX = "CLAVIGER_";
 
     private static final String CONFIG = "--config";
 
+    /** The options whose stray characters are left to their readers, even if there is nothing else. */
+    private static final Set<String> EXACT = Set.of("--password", FileOptions.DATA_DIRECTORY);
+
     /** Options that control the configuration. A configuration file cannot contain them. */
     private static final Set<String> NOT_IN_FILE = Set.of(CONFIG, "--print-config");
 
     private final Map<String, String> environment;
     private final ClientFiles clientFiles;
+    private final FileOptions fileOptions;
     private final IdentityHashMap<OptionSpec, Value> found = new IdentityHashMap<>();
     private final Map<String, Map<String, Value>> files = new HashMap<>();
 
@@ -44,6 +52,7 @@ public final class OptionSources implements IDefaultValueProvider {
     public OptionSources(Map<String, String> environment, List<Path> folders) {
         this.environment = environment;
         this.clientFiles = new ClientFiles(folders);
+        this.fileOptions = new FileOptions(environment);
     }
 
     /**
@@ -51,8 +60,9 @@ public final class OptionSources implements IDefaultValueProvider {
      *
      * @param source the source as a user would name it, such as {@code environment variable CLAVIGER_LISTEN} or
      *     {@code claviger.yaml, line 3}
+     * @param folder the start of a relative file name
      */
-    public record Value(String text, String source) {}
+    public record Value(String text, String source, Path folder) {}
 
     @Override
     public @Nullable String defaultValue(ArgSpec argument) {
@@ -66,10 +76,30 @@ public final class OptionSources implements IDefaultValueProvider {
         }
         Value value = ofEnvironment(option).orElseGet(() -> ofFile(option));
         if (value == null) {
+            found.remove(option);
             return null;
         }
         found.put(option, value);
-        return value.text();
+        return text(option, value);
+    }
+
+    /** Returns the warnings about the sources that have been read. */
+    public List<String> warnings() {
+        return clientFiles.warnings();
+    }
+
+    private String text(OptionSpec option, Value value) {
+        if (!FileOptions.isFile(option)) {
+            // The readers of texts decide for themselves. Passwords and the names of locks are such texts.
+            boolean isText = option.typeInfo().getAuxiliaryTypes()[0] == String.class;
+            return isText ? value.text() : StrayCharacters.remove(value.text());
+        }
+        if (value.folder().equals(FileNames.WORKING_DIRECTORY)) {
+            return value.text();
+        }
+        boolean isOfServer = option.command().findOption(CONFIG) != null;
+        Path start = isOfServer ? FileOptions.startInServerFile(option, value.text(), value.folder()) : value.folder();
+        return fileOptions.absolute(option, value.text(), start);
     }
 
     /** Returns the value that an option has from the environment or from the file. */
@@ -84,7 +114,21 @@ public final class OptionSources implements IDefaultValueProvider {
             return Optional.of(given.get(0));
         }
         String declared = option.typeInfo().isBoolean() ? "false" : option.defaultValue();
-        return find(option).map(Value::text).or(() -> Optional.ofNullable(declared));
+        return find(option).map(value -> text(option, value)).or(() -> Optional.ofNullable(declared));
+    }
+
+    /** Returns the line of a configuration file that gives an option this text, wherever the file is. */
+    public String line(OptionSpec option, String text) {
+        String value = StrayCharacters.remove(text);
+        Class<?> type = option.typeInfo().getAuxiliaryTypes()[0];
+        if (FileOptions.isFile(option)) {
+            value = fileOptions.absolute(option, text, FileNames.WORKING_DIRECTORY);
+        } else if (option.typeInfo().isBoolean()) {
+            value = String.valueOf(Booleans.parse(text));
+        } else if (type == int.class && FileOptions.isOff(text)) {
+            value = FileOptions.OFF;
+        }
+        return key(option) + ": " + ConfigFile.yaml(value);
     }
 
     /** Returns the options that a configuration file may have, in the order of their declaration. */
@@ -108,8 +152,8 @@ public final class OptionSources implements IDefaultValueProvider {
     private Optional<Value> ofEnvironment(OptionSpec option) {
         String variable = variable(option);
         return Optional.ofNullable(environment.get(variable))
-                .filter(text -> !text.isEmpty())
-                .map(text -> new Value(text, "environment variable " + variable));
+                .filter(text -> !(EXACT.contains(option.longestName()) ? text : StrayCharacters.remove(text)).isEmpty())
+                .map(text -> new Value(text, "environment variable " + variable, FileNames.WORKING_DIRECTORY));
     }
 
     private @Nullable Value ofFile(OptionSpec option) {
@@ -119,9 +163,17 @@ public final class OptionSources implements IDefaultValueProvider {
                 // ConfigFile loads the YAML library, so it is used only if there is a file.
                 : given(config)
                         .map(name -> files.computeIfAbsent(
-                                name, file -> ConfigFile.readServerOptions(file, inFile(option.command()))))
+                                name, file -> ConfigFile.readOptions(configFile(file), inFile(option.command()))))
                         .map(file -> file.get(key(option)))
                         .orElse(null);
+    }
+
+    private String configFile(String name) {
+        try {
+            return name.isEmpty() ? name : new FileNames(environment).file(name).toString();
+        } catch (IllegalArgumentException wrong) {
+            throw new BadOptionException(CONFIG, String.valueOf(wrong.getMessage()));
+        }
     }
 
     /** Returns the text of an option on the command line or in the environment. */

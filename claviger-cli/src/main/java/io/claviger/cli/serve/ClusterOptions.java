@@ -1,6 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig;
@@ -11,7 +12,11 @@ import java.util.Optional;
 /** The options of {@code claviger serve} that make a server a node of a cluster. */
 @Heading("Cluster")
 final class ClusterOptions {
-    @Option(name = "--node", label = "NAME", description = "be this node of a cluster")
+    @Option(
+            name = "--node",
+            label = "NAME",
+            converter = Converters.Word.class,
+            description = "be this node of a cluster")
     private Optional<String> node = Optional.empty();
 
     @Option(name = "--cluster", label = "NODES", description = "all nodes: a=lock1,b=lock2,c=lock3")

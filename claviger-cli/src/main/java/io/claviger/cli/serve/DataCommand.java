@@ -33,7 +33,7 @@ abstract class DataCommand extends CliCommand {
     @Override
     protected final int run() throws InterruptedException {
         try {
-            return run(file, dataDir.orElseGet(() -> DataDirectory.usual(context.environment())));
+            return run(file, DataDirectory.of(spec, context.environment()));
         } catch (IOException failed) {
             complain(TerminalText.of(describe(failed)));
             return NOTHING;

@@ -1,23 +1,61 @@
 package io.claviger.cli.serve;
 
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.FileOptions;
+import io.claviger.cli.options.OptionSources;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Finds the directory in which a server keeps its state. */
 final class DataDirectory {
+    private static final String IN_HOME = "/.local/state/claviger";
+    private static final String XDG = "XDG_STATE_HOME";
+
     private DataDirectory() {}
+
+    /**
+     * Returns the directory that a command's {@code --data-dir} names, or else the default one. It reads the option's
+     * text, because a data directory has stricter rules than other files.
+     *
+     * @throws BadOptionException if it is in doubt which directory is meant
+     */
+    static Path of(CommandSpec command, Map<String, String> environment) {
+        OptionSources sources = (OptionSources) command.defaultValueProvider();
+        Optional<String> text = sources.textOf(command.findOption(FileOptions.DATA_DIRECTORY));
+        if (text.isEmpty()) {
+            return usual(environment);
+        }
+        try {
+            return new FileNames(environment).dataDirectory(text.get(), FileNames.WORKING_DIRECTORY);
+        } catch (IllegalArgumentException wrong) {
+            throw new BadOptionException(FileOptions.DATA_DIRECTORY, String.valueOf(wrong.getMessage()));
+        }
+    }
 
     /**
      * Returns the default directory. The XDG Base Directory Specification defines it for data that must survive
      * restarts.
      */
     static Path usual(Map<String, String> environment) {
-        String state = environment.getOrDefault("XDG_STATE_HOME", "");
-        if (state.startsWith("/")) {
-            return Path.of(state, "claviger");
+        FileNames names = new FileNames(environment);
+        String state = environment.getOrDefault(XDG, "");
+        // The specification says to ignore a relative path.
+        if (StrayCharacters.remove(state).startsWith("/")) {
+            try {
+                return names.dataDirectory(state, FileNames.WORKING_DIRECTORY).resolve("claviger");
+            } catch (IllegalArgumentException wrong) {
+                throw new BadOptionException("environment variable " + XDG + ": " + wrong.getMessage());
+            }
         }
-        // Java takes user.home from the user's account, and ignores HOME.
-        String home = environment.getOrDefault("HOME", "");
-        return Path.of(home.startsWith("/") ? home : System.getProperty("user.home"), ".local", "state", "claviger");
+        try {
+            return names.defaultInHome(IN_HOME);
+        } catch (IllegalArgumentException wrong) {
+            throw new BadOptionException("the default data directory " + wrong.getMessage()
+                    + ". To choose a directory: " + FileOptions.DATA_DIRECTORY + " DIR");
+        }
     }
 }

@@ -4,9 +4,13 @@ import io.claviger.cli.ldlm.LdlmLock;
 import io.claviger.cli.options.AttachedFlag;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.Converters;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.output.Version;
+import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
+import io.claviger.internal.FileNames;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.server.SocketConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -59,10 +62,6 @@ final class LdlmServerOptions {
     private static final String TRUE_OR_FALSE = "true|false";
     private static final String NO_EFFECT = "Accepted for compatibility, without effect (default: ${DEFAULT-VALUE}).";
 
-    /** Matches a number with its unit. Two different letters for micro are in use. */
-    private static final Pattern DURATION_PART =
-            Pattern.compile("([0-9]+(?:\\.[0-9]*)?|\\.[0-9]+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)");
-
     /** Matches an option without its value, and the first letter of a group of short options. */
     private static final Pattern OPTION_NAME = Pattern.compile("--[^=]*|-.");
 
@@ -83,6 +82,7 @@ final class LdlmServerOptions {
     @Option(
             names = {"-l", "--listen_address"},
             paramLabel = "HOST:PORT",
+            converter = Converters.Word.class,
             defaultValue = "localhost:3144",
             description = "Address of gRPC (default: ${DEFAULT-VALUE}).")
     String listenAddress;
@@ -90,6 +90,7 @@ final class LdlmServerOptions {
     @Option(
             names = {"-r", "--rest_listen_address"},
             paramLabel = "HOST:PORT",
+            converter = Converters.Word.class,
             defaultValue = "",
             description = "Address of REST (default: REST is off).")
     String restListenAddress;
@@ -128,6 +129,7 @@ final class LdlmServerOptions {
     @Option(
             names = {"-s", "--state_file"},
             paramLabel = "DIR",
+            converter = StateDirectory.class,
             description = "Keep the locks in this directory over a restart (default: keep them in memory).")
     @Nullable
     Path stateFile;
@@ -221,17 +223,26 @@ final class LdlmServerOptions {
     @Option(names = "--print_yaml_template", description = "Print all options as a configuration file and exit.")
     private boolean printYamlTemplate;
 
-    private final CommandLine command = new CommandLine(this);
+    private final CommandLine command;
 
     private LdlmServerOptions(Map<String, String> environment) {
         // A surplus argument is an error. The original ignores it, so "--no_clear_on_disconnect false" means true
         // there.
+        FileNames names = new FileNames(environment);
+        command = new CommandLine(this, new CommandLine.IFactory() {
+            @Override
+            public <K> K create(Class<K> type) throws Exception {
+                return type == StateDirectory.class
+                        ? type.cast(new StateDirectory(names))
+                        : CommandLine.defaultFactory().create(type);
+            }
+        });
         command.setExpandAtFiles(false)
                 .setOverwrittenOptionsAllowed(true)
                 .setAllowOptionsAsOptionParameters(true)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .registerConverter(boolean.class, LdlmServerOptions::truth)
-                .registerConverter(Duration.class, LdlmServerOptions::duration)
+                .registerConverter(boolean.class, Converters.of(Booleans::parse))
+                .registerConverter(Duration.class, Converters.of(LdlmServerOptions::duration))
                 .registerConverter(Path.class, text -> path(text, environment));
     }
 
@@ -299,6 +310,9 @@ final class LdlmServerOptions {
         List<String> args = new ArrayList<>();
         settings().forEach(option -> {
             String value = environment.getOrDefault(variable(option), "");
+            if (!option.type().equals(String.class) && !option.type().equals(Path.class)) {
+                value = StrayCharacters.remove(value);
+            }
             if (!value.isEmpty()) {
                 args.add(argument(key(option), value, "environment variable " + variable(option)));
             }
@@ -363,56 +377,38 @@ final class LdlmServerOptions {
         return "LDLM_" + key(option).toUpperCase(Locale.ROOT);
     }
 
-    /** Reads a boolean as Go does. */
-    private static boolean truth(String text) {
-        return switch (text) {
-            case "1", "t", "T", "TRUE", "true", "True" -> true;
-            case "0", "f", "F", "FALSE", "false", "False" -> false;
-            default -> throw new TypeConversionException("'" + text + "' is not true or false");
-        };
-    }
-
-    /** Reads a duration as Go does, such as {@code 1m30s} or {@code 1.5h}. */
+    /** Reads a duration. As in Go, every number except 0 needs a unit. */
     private static Duration duration(String text) {
-        if (!text.matches("0|(" + DURATION_PART + "){1,8}")) {
-            throw new TypeConversionException("'" + text + "' is not a duration such as 1m30s");
-        }
-        Duration sum = DURATION_PART
-                .matcher(text)
-                .results()
-                .map(LdlmServerOptions::durationPart)
-                .reduce(Duration.ZERO, Duration::plus);
-        if (sum.compareTo(Durations.LONGEST) > 0) {
-            throw new TypeConversionException("'" + text + "' is longer than 100 years");
-        }
-        return sum;
-    }
-
-    private static Duration durationPart(MatchResult part) {
-        double nanos = switch (part.group(2)) {
-            case "h" -> 3_600e9;
-            case "m" -> 60e9;
-            case "s" -> 1e9;
-            case "ms" -> 1e6;
-            case "ns" -> 1;
-            default -> 1e3;
-        };
-        return Duration.ofNanos(Math.round(Double.parseDouble(part.group(1)) * nanos));
+        return Durations.parse(text, null);
     }
 
     /** Returns null for an empty text, which disables an option. */
-    private static @Nullable Path path(String text, Map<String, String> environment) {
-        if (text.equals(LdlmLock.USUAL_SOCKET)) {
+    private static @Nullable Path path(String text, Map<String, String> environment) throws Exception {
+        String name = StrayCharacters.remove(text);
+        if (name.equals(LdlmLock.USUAL_SOCKET)) {
             return SocketConfig.usualFile(environment);
         }
-        return text.isEmpty() ? null : Path.of(text);
+        return name.isEmpty()
+                ? null
+                : Converters.<Path>of(new FileNames(environment)::file).convert(text);
+    }
+
+    /** Reads the data directory. Returns null for an empty text, which keeps the locks in memory. */
+    private record StateDirectory(FileNames names) implements ITypeConverter<@Nullable Path> {
+        @Override
+        public @Nullable Path convert(String text) throws Exception {
+            return text.isEmpty()
+                    ? null
+                    : Converters.of(name -> names.dataDirectory(name, FileNames.WORKING_DIRECTORY))
+                            .convert(text);
+        }
     }
 
     /** Reads a duration that the server cannot use if it is shorter than a second. */
     private static final class AtLeastOneSecond implements ITypeConverter<Duration> {
         @Override
-        public Duration convert(String text) {
-            Duration duration = duration(text);
+        public Duration convert(String text) throws Exception {
+            Duration duration = Converters.of(LdlmServerOptions::duration).convert(text);
             if (duration.compareTo(Duration.ofSeconds(1)) < 0) {
                 throw new TypeConversionException("'" + text + "' is shorter than 1s");
             }

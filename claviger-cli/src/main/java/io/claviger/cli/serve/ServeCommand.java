@@ -5,7 +5,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
-import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.FileOptions;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
@@ -140,8 +140,7 @@ public final class ServeCommand extends CliCommand {
             String key = OptionSources.key(option);
             boolean secret = option.longestName().equals(SecurityOptions.PASSWORD);
             sources.textOf(option)
-                    .ifPresent(
-                            text -> out().println(secret ? "# " + key + ": not shown" : ConfigFile.line(option, text)));
+                    .ifPresent(text -> out().println(secret ? "# " + key + ": not shown" : sources.line(option, text)));
         }
     }
 
@@ -176,11 +175,21 @@ public final class ServeCommand extends CliCommand {
         if (more.restSessionTimeout.compareTo(SHORTEST_IDLE) < 0) {
             throw new BadOptionException("--rest-session-timeout", "is shorter than the minimum, 1s");
         }
+        // An IPv6 address has at least two colons, and a port only after brackets.
+        int colon = ports.host.indexOf(':');
+        if (ports.host.contains("]:")
+                || ports.host.contains("://")
+                || (colon >= 0 && colon == ports.host.lastIndexOf(':'))) {
+            throw new BadOptionException(
+                    "--listen",
+                    "'" + ports.host + "' is more than an address. Write only the address,"
+                            + " such as 127.0.0.1 or 0.0.0.0, and set the port with --text-port, --grpc-port or --http-port");
+        }
         ServerConfig.Builder config = ServerConfig.builder();
         dataDirectory().ifPresent(config::dataDirectory);
         cluster.cluster(security).ifPresent(config::cluster);
         Path socket = ports.socket.orElseGet(() -> SocketConfig.usualFile(context.environment()));
-        if (!socket.toString().equals(ServeOptions.OFF)) {
+        if (!FileOptions.isOff(socket.toString())) {
             config.socket(new SocketConfig(socket, false));
         }
         return config.listenHost(ports.host)
@@ -200,9 +209,7 @@ public final class ServeCommand extends CliCommand {
         if (data.inMemory && data.directory.isPresent()) {
             throw new BadOptionException("--data-dir", "cannot be combined with --volatile");
         }
-        return data.inMemory
-                ? Optional.empty()
-                : data.directory.or(() -> Optional.of(DataDirectory.usual(context.environment())));
+        return data.inMemory ? Optional.empty() : Optional.of(DataDirectory.of(spec, context.environment()));
     }
 
     private void checkBeyondLoopback(Security settings) throws UnknownHostException {

@@ -1,9 +1,11 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CommandHelp;
-import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.FileOptions;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.server.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,9 +15,6 @@ import picocli.CommandLine.TypeConversionException;
 
 /** The options of {@code claviger serve}, in the groups of the help. */
 final class ServeOptions {
-    /** The value that disables a port or a socket. */
-    static final String OFF = ConfigFile.OFF;
-
     private ServeOptions() {}
 
     @Heading("Data")
@@ -36,6 +35,7 @@ final class ServeOptions {
                 name = "--listen",
                 label = "127.0.0.1",
                 defaultValue = "127.0.0.1",
+                converter = Converters.Word.class,
                 description = "the address to listen on; 0.0.0.0 = all addresses")
         String host = "";
 
@@ -96,13 +96,14 @@ final class ServeOptions {
         boolean print;
     }
 
-    /** Reads a port. Returns {@link ServerConfig#OFF} for {@value #OFF}. */
+    /** Reads a port. Returns {@link ServerConfig#OFF} for {@code off}. */
     private static final class Port implements ITypeConverter<Integer> {
         private static final int MAX = 65_535;
 
         @Override
-        public Integer convert(String text) {
-            if (text.equals(OFF)) {
+        public Integer convert(String given) {
+            String text = StrayCharacters.remove(given);
+            if (FileOptions.isOff(text)) {
                 return ServerConfig.OFF;
             }
             if (!text.matches("[0-9]{1,5}") || Integer.parseInt(text) > MAX) {

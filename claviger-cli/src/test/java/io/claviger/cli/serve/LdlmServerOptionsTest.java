@@ -125,14 +125,16 @@ class LdlmServerOptionsTest {
         "1m30s, 90000000000",
         "1.5h, 5400000000000",
         "1h2m3s4ms, 3723004000000",
-        "30s1m, 90000000000"
+        "30s1m, 90000000000",
+        "1d, 86400000000000",
+        "9m 58s, 598000000000"
     })
     void durations(String text, long nanos) {
         assertThat(read(Map.of(), "-k", text).keepaliveInterval).isEqualTo(Duration.ofNanos(nanos));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "10", "1m30", "-1s", "s", ".s", "1d", "1 s", "1..5s", "99999999999h"})
+    @ValueSource(strings = {"", "10", "1m30", "-1s", "s", ".s", "1y", "1 5s", "1..5s", "99999999999h"})
     void wrongDurations(String text) {
         assertThat(problem("-k", text))
                 .startsWith("Invalid value for option '--keepalive_interval': '" + text + "' is ");
@@ -157,7 +159,7 @@ class LdlmServerOptionsTest {
                 "--rest_session_timeout=10ms | Invalid value for option '--rest_session_timeout': '10ms' is shorter than 1s",
                 "-d 0 | Invalid value for option '--default_lock_timeout': '0' is shorter than 1s",
                 "--shards x | Invalid value for option '--shards': 'x' is not a long",
-                "-n=yes | Invalid value for option '--no_clear_on_disconnect': 'yes' is not true or false",
+                "-n=maybe | Invalid value for option '--no_clear_on_disconnect': 'maybe' is not true or false",
                 "-n true | unexpected argument; an option that is true or false takes its value as --option=value",
                 "-- secret | unexpected argument; an option that is true or false takes its value as --option=value",
                 "--password a --password_file b | --password and --password_file exclude each other"
@@ -214,10 +216,10 @@ class LdlmServerOptionsTest {
 
     @Test
     void wrongVariable_isNamed_andUnknownOnesAreIgnored() {
-        assertThatThrownBy(() -> read(Map.of("LDLM_NO_CLEAR_ON_DISCONNECT", "yes")))
+        assertThatThrownBy(() -> read(Map.of("LDLM_NO_CLEAR_ON_DISCONNECT", "maybe")))
                 .isInstanceOf(BadOptionException.class)
                 .hasMessage("environment variable LDLM_NO_CLEAR_ON_DISCONNECT: Invalid value for option"
-                        + " '--no_clear_on_disconnect': 'yes' is not true or false");
+                        + " '--no_clear_on_disconnect': 'maybe' is not true or false");
         assertThat(read(Map.of("LDLM_PORT", "tcp://10.0.0.1:3144")).logLevel).isEqualTo(Level.INFO);
         assertThat(read(Map.of("LDLM_NO_CLEAR_ON_DISCONNECT", "1")).noClearOnDisconnect)
                 .isTrue();
@@ -246,6 +248,24 @@ class LdlmServerOptionsTest {
                 .hasMessageContaining(file + message)
                 .message()
                 .hasLineCount(1);
+    }
+
+    @Test
+    void variablesAreReadAsEverywhere() {
+        LdlmServerOptions options = read(Map.of(
+                "HOME", "/ada",
+                "LDLM_STATE_FILE", "~/state",
+                "LDLM_TLS_KEY", "\"$HOME/key.pem\"\r",
+                "LDLM_LISTEN_ADDRESS", "\"a:1\"\r",
+                "LDLM_LOG_LEVEL", "warn\r",
+                "LDLM_NO_CLEAR_ON_DISCONNECT", "yes\r"));
+        assertThat(options.stateFile).hasToString("/ada/state");
+        assertThat(options.tlsKey).hasToString("/ada/key.pem");
+        assertThat(options.listenAddress).isEqualTo("a:1");
+        assertThat(options.logLevel).isEqualTo(Level.WARN);
+        assertThat(options.noClearOnDisconnect).isTrue();
+        assertThatThrownBy(() -> read(Map.of("LDLM_STATE_FILE", "/state\r")))
+                .hasMessageContainingAll("LDLM_STATE_FILE", "ends with a carriage return");
     }
 
     @Test

@@ -1,0 +1,67 @@
+package io.claviger.cli.options;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds configuration files, whose names end with {@code .yaml} or {@code .yml}. If both exist, the first counts. */
+public final class YamlNames {
+    private static final String LONG = ".yaml";
+    private static final String SHORT = ".yml";
+
+    private YamlNames() {}
+
+    /** Returns the file of a folder that has this name with either ending. If there is none, it has the given name. */
+    public static Path in(Path folder, String name) {
+        Path file = folder.resolve(name);
+        return exists(file) ? file : twin(file).orElse(file);
+    }
+
+    /** Returns the files that exist, at most one for each folder. */
+    public static List<Path> existing(List<Path> folders, String name) {
+        List<Path> files = new ArrayList<>();
+        for (Path folder : folders) {
+            Path file = in(folder, name);
+            if (exists(file)) {
+                files.add(file);
+            }
+        }
+        return files;
+    }
+
+    /** Returns a warning if a file hides the one with the other ending. */
+    public static Optional<String> warning(Path file) {
+        Optional<Path> twin = twin(file);
+        return twin.isEmpty() || isSame(file, twin.get())
+                ? Optional.empty()
+                : Optional.of("ignoring " + twin.get() + ", because " + file.getFileName()
+                        + " is beside it. Keep only one of the two");
+    }
+
+    /** Returns the file with the other ending; empty if it does not exist. */
+    static Optional<Path> twin(Path file) {
+        String name = file.toString();
+        if (!name.endsWith(LONG) && !name.endsWith(SHORT)) {
+            return Optional.empty();
+        }
+        Path twin = Path.of(name.substring(0, name.lastIndexOf('.')).concat(name.endsWith(LONG) ? SHORT : LONG));
+        return exists(twin) ? Optional.of(twin) : Optional.empty();
+    }
+
+    /** A broken link counts, so that reading it fails. Otherwise the command would use another server. */
+    private static boolean exists(Path file) {
+        return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static boolean isSame(Path one, Path other) {
+        try {
+            return Files.isSameFile(one, other);
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+}
