@@ -141,6 +141,7 @@ class TypedValuesTest {
             volatile: Yes                              | volatile: true
             http-port: false                           | http-port: off
             http-port: OFF                             | http-port: off
+            http-port:\u00a01                           | http-port: 1
             http-port: 0                               | http-port: 0
             ipc-socket: no                             | ipc-socket: off
             listen: '::1 '                             | listen: '::1'

@@ -69,6 +69,10 @@ final class FlatYaml {
     private Optional<Node> compose() {
         boolean json = file.toLowerCase(Locale.ROOT).endsWith(".json");
         String text = json ? text().replace('\t', ' ') : text();
+        if (text.contains(":\u00a0")) {
+            // Text that is copied from a web page has no-break spaces, which YAML does not take for blanks.
+            text = text.replaceAll("(?m)^(\uFEFF?[\\w-]+:)\u00a0", "$1 ");
+        }
         try {
             return new Compose(LoadSettings.builder().setLabel(file).build()).composeString(text);
         } catch (StackOverflowError e) {
