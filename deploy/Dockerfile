@@ -11,7 +11,8 @@ RUN useradd --system --uid 999 --user-group --home-dir /var/lib/claviger clavige
     && install -d -o claviger -g claviger -m 700 /var/lib/claviger
 
 # tcpnetlock's image has these options. Without them, only the container itself would reach the server.
-RUN printf '%s\n' '#!/bin/sh' \
+# The script uses bash, because dash would drop variables such as app.mode.
+RUN printf '%s\n' '#!/bin/bash' \
     '[ "$*" != tcpnetlock_server ] || set -- tcpnetlock_server --info --listen 0.0.0.0 --port 7654' \
     'exec "$@"' >/entrypoint && chmod 755 /entrypoint
 
