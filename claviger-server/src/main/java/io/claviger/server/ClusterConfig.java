@@ -52,7 +52,7 @@ public record ClusterConfig(String node, Map<String, ServerAddress> members, Opt
         for (String name : members.keySet()) {
             if (!name.matches(NAME)) {
                 throw new IllegalArgumentException(
-                        "'" + name + "' is no name of a node: it has 1 to 32 letters, digits and underscores");
+                        "'" + name + "' is not a valid node name: a name has 1 to 32 letters, digits and underscores");
             }
         }
         if (!members.containsKey(node)) {
