@@ -341,6 +341,10 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the node cannot be added, with the reason
      */
     public List<Node> letIn(String node, String address) {
+        if (address.equals(ManageNodes.REMOVE)) {
+            // The server would remove the node.
+            throw new RejectedException("'" + address + "' is not an address. Write HOST:PORT");
+        }
         return askForNodes(number -> ManageNodes.add(number, node, address));
     }
 
