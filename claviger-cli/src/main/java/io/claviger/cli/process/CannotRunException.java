@@ -1,8 +1,7 @@
 package io.claviger.cli.process;
 
+import io.claviger.internal.SystemError;
 import java.io.IOException;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Thrown if a command could not be started. The message names the command and the reason. Message and exit status are
@@ -48,17 +47,22 @@ public final class CannotRunException extends Exception {
 
     /** Creates the exception for a program that the system refused with an error number and its text. */
     static CannotRunException ofErrno(String name, int errno, String reason) {
-        // The program was found before, so the missing file is its interpreter.
-        return errno == ENOENT ? notFound(name, " (its interpreter is missing)") : notExecutable(name, reason);
+        return errno == ENOENT ? missingInterpreter(name) : notExecutable(name, reason);
     }
 
-    /** Translates a failure of {@link ProcessBuilder#start}. The JDK tells the error number only in the text. */
+    /** Creates the exception for a failure of {@link ProcessBuilder#start}. */
     static CannotRunException of(String name, IOException failure) {
+        if (SystemError.of(failure) == SystemError.NO_SUCH_PROGRAM) {
+            return missingInterpreter(name);
+        }
+        // Shows only the system's words, without the JDK's error number.
         String message = String.valueOf((failure.getCause() == null ? failure : failure.getCause()).getMessage());
-        Matcher error = Pattern.compile("error[=:] ?(\\d{1,4}),? \\(?([^)]*)").matcher(message);
-        return error.find()
-                ? ofErrno(name, Integer.parseInt(error.group(1)), error.group(2))
-                : notExecutable(name, message);
+        return notExecutable(name, message.replaceFirst(".*error[=:] ?\\d+,? \\(?([^)]*).*", "$1"));
+    }
+
+    /** The program was found before, so the missing file is its interpreter. */
+    private static CannotRunException missingInterpreter(String name) {
+        return notFound(name, " (its interpreter is missing)");
     }
 
     /** Returns the exit status: 127 if there is no such program, 126 if it cannot be run. */
