@@ -142,11 +142,11 @@ class ThreeHostsE2eTest {
         for (Program program : programs) {
             results.add(program.await());
         }
-        // From cron, only one host runs the job.
-        assertThat(results)
-                .as(line + " " + results)
-                .filteredOn(result -> result.status() == 0)
-                .hasSize(line.startsWith(CRON) ? 1 : hosts.size());
+        assertThat(results).as(line).allMatch(result -> result.status() == 0);
+        if (line.startsWith(CRON)) {
+            // Cron would mail any output. The number of backups shows that only one host ran the job.
+            assertThat(results).containsOnly(new Program.Result(0, "", ""));
+        }
     }
 
     private Program on(String host, String line) throws IOException {

@@ -18,7 +18,7 @@ import java.nio.file.Path;
             ""
         },
         usage = "claviger backup [options] FILE",
-        description = "The server may run meanwhile. The file contains secrets. It contains no locks.",
+        description = "The server may run meanwhile. The file contains secrets. A restore brings back no locks.",
         footer = "Exit status: 0 done, 1 a file cannot be used.")
 public final class BackupCommand extends DataCommand {
     BackupCommand(CliContext context) {
