@@ -15,7 +15,11 @@ public enum LossReason {
      * bound to a connection that broke.
      */
     SESSION_LOST,
-    /** No renewal was confirmed in time, because the server or the network is down. */
+    /**
+     * No renewal was confirmed in time, because the server or the network is down. It also happens if the server has a
+     * new IP address and the JVM still uses the old one: by default, for 30 seconds. To prevent that, set the security
+     * properties {@code networkaddress.cache.ttl} and {@code networkaddress.cache.negative.ttl} to 1.
+     */
     SERVER_UNREACHABLE,
     /** This process or its machine was suspended until it was too late to renew. */
     SUSPENDED

@@ -6,15 +6,10 @@ import io.claviger.local.SystemTime;
 import io.claviger.wire.Protocol;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.net.SocketException;
 import java.net.SocketOption;
-import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
-import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
@@ -33,9 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SocketStream implements Connector.Stream {
     private static final int INITIAL_INPUT_BYTES = 4 * 1024;
-
-    /** Timeout for each address of a host, before the next address is tried. The last address has no timeout of its own. */
-    private static final int NEXT_ADDRESS_MILLIS = 1_000;
 
     /** After this end is closed, the socket is still read for this long, so that frames sent before arrive. */
     private static final long LINGER_NANOS = 2_000_000_000L;
@@ -96,7 +88,7 @@ final class SocketStream implements Connector.Stream {
      */
     void connect(@Nullable SSLContext tls) {
         try {
-            SocketChannel opened = dial();
+            SocketChannel opened = new Dialer(server, InetAddress::getAllByName, this::dialing).dial();
             accepted = true;
             if (server.socket().isEmpty()) {
                 opened.setOption(StandardSocketOptions.TCP_NODELAY, true);
@@ -129,51 +121,10 @@ final class SocketStream implements Connector.Stream {
         }
     }
 
-    /** Tries the addresses of the server's host one after the other. */
-    private SocketChannel dial() throws IOException {
-        if (server.socket().isPresent()) {
-            return dial(
-                    SocketChannel.open(StandardProtocolFamily.UNIX),
-                    UnixDomainSocketAddress.of(server.socket().get()),
-                    0);
-        }
-        InetAddress[] addresses = InetAddress.getAllByName(server.host());
-        for (int i = 0; ; i++) {
-            boolean last = i + 1 == addresses.length;
-            try {
-                return dial(
-                        SocketChannel.open(),
-                        new InetSocketAddress(addresses[i], server.port()),
-                        last ? 0 : NEXT_ADDRESS_MILLIS);
-            } catch (IOException failed) {
-                if (ended || last) {
-                    throw failed;
-                }
-            }
-        }
-    }
-
-    /**
-     * Connects to one address.
-     *
-     * @param limitMillis the timeout; 0 = wait until {@link #end()} is called
-     */
-    private SocketChannel dial(SocketChannel opened, SocketAddress address, int limitMillis) throws IOException {
+    /** Remembers the socket, so that {@link #end()} can close it. Returns whether the connection is still wanted. */
+    private boolean dialing(SocketChannel opened) {
         channel = opened;
-        try {
-            if (ended) {
-                throw new ClosedChannelException();
-            }
-            if (limitMillis == 0) {
-                opened.connect(address);
-            } else {
-                opened.socket().connect(address, limitMillis);
-            }
-            return opened;
-        } catch (IOException | RuntimeException failed) {
-            opened.close();
-            throw failed;
-        }
+        return !ended;
     }
 
     @Override
