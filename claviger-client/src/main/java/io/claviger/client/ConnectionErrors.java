@@ -59,7 +59,11 @@ final class ConnectionErrors {
             case EXPIRED_CERTIFICATE -> "the server's certificate has expired. Replace it on the server";
             case UNTRUSTED_CERTIFICATE ->
                 "the server's certificate is not trusted. Pass its CA with --tls-ca FILE (in a URL: ca=FILE)";
-            case INVALID_CERTIFICATE -> "the server's certificate is not accepted: " + certificateProblem(failed);
+            case INVALID_CERTIFICATE ->
+                "the server's certificate is not accepted: " + certificateProblem(failed)
+                        + (server.host().contains("_")
+                                ? ". Java refuses a host name with an underscore. Use another name, or the address"
+                                : "");
             case CLIENT_CERTIFICATE ->
                 "the server asks for a client certificate that it trusts. Pass one with cert=FILE and key=FILE";
             case PLAIN_TEXT -> "the server does not speak TLS there";

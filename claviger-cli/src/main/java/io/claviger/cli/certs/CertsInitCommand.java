@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -67,7 +68,7 @@ final class CertsInitCommand extends FilesCommand {
 
     @Override
     int write(Path folder) throws IOException, GeneralSecurityException {
-        Map<String, String> files = files(HostNames.ofServers(hosts));
+        Map<String, String> files = files(HostNames.ofServers(hosts), validity().orElse(Identity.VALIDITY));
         Optional<Path> first = files.keySet().stream()
                 .map(folder::resolve)
                 .filter(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS))
@@ -95,9 +96,9 @@ final class CertsInitCommand extends FilesCommand {
     }
 
     /** Returns the content of the certificates, keys and the password, by the names of their files. */
-    private static Map<String, String> files(HostNames names) throws GeneralSecurityException {
+    private static Map<String, String> files(HostNames names, Duration validity) throws GeneralSecurityException {
         Identity authority = Identity.authority();
-        Identity server = authority.server(names);
+        Identity server = authority.server(names, validity);
         Identity client = Identity.client();
         byte[] password = new byte[PASSWORD_BYTES];
         new SecureRandom().nextBytes(password);

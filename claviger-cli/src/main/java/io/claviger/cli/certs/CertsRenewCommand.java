@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 
 /** {@code claviger certs renew}: replaces the certificate of the servers. Clients trust the new one as well. */
@@ -43,9 +44,10 @@ final class CertsRenewCommand extends FilesCommand {
         Path file = folder.resolve(SERVER);
         X509Certificate old = Pem.read("server certificate", file).certificates()[0];
         HostNames names = hosts.isEmpty() ? HostNames.of(old) : HostNames.ofServers(hosts);
+        Duration validity = validity().orElseGet(() -> Identity.validity(old));
         // The key stays, so one step replaces everything.
         Path next = folder.resolve(SERVER + ".new");
-        Files.writeString(next, Identity.pem(authority.certify(old.getPublicKey(), names)));
+        Files.writeString(next, Identity.pem(authority.certify(old.getPublicKey(), names, validity)));
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         out().println("renewed " + TerminalText.of(file.toString()) + " for " + String.join(", ", names.given()));
         return 0;

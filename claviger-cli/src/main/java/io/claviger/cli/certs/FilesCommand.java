@@ -10,6 +10,7 @@ import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Base class of the commands that write certificates. */
@@ -25,12 +26,29 @@ abstract class FilesCommand extends CliCommand {
     @Option(name = "--dir", label = "DIR", description = "the folder for the files (default: ~/.config/claviger)")
     private Optional<Path> directory = Optional.empty();
 
+    @Option(
+            name = "--days",
+            label = "825",
+            description =
+                    "how long the server's certificate is valid (default: 3650, or as before). Apple's systems accept up to 825")
+    private Optional<Integer> days = Optional.empty();
+
     FilesCommand(CliContext context) {
         super(context);
     }
 
     /** Writes the files into the folder, and returns the exit status. */
     abstract int write(Path folder) throws IOException, GeneralSecurityException, BadSecurityFileException;
+
+    /** Returns the validity that the user wants for the certificate of the servers. */
+    final Optional<Duration> validity() {
+        long longest = Identity.VALIDITY.toDays();
+        if (days.isPresent() && days.get() > longest) {
+            throw new BadOptionException(
+                    "--days", days.get() + " is more than the " + longest + " days for which the authority is valid");
+        }
+        return days.map(Duration::ofDays);
+    }
 
     @Override
     protected final int run() {

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import javax.net.ssl.SNIHostName;
 
 /** The names and addresses of hosts in a certificate of servers. */
 public record HostNames(Set<String> names) {
@@ -45,10 +46,25 @@ public record HostNames(Set<String> names) {
                 throw new BadOptionException(LockWords.quoted(host)
                         + " is not the name or address of a host, such as lock1 or 192.0.2.7. Write it without a port");
             }
+            checkUsable(host);
             names.add(host);
         }
         names.addAll(LOCAL);
         return new HostNames(names);
+    }
+
+    /** Refuses a name that Java does not compare with a certificate, although resolvers may know it. */
+    private static void checkUsable(String host) {
+        try {
+            if (address(host).isEmpty()) {
+                var unused = new SNIHostName(host);
+            }
+        } catch (IllegalArgumentException unusable) {
+            String rule = host.contains("_") ? "an underscore" : "more than 63 characters between two dots";
+            throw new BadOptionException(
+                    LockWords.quoted(host) + " cannot be in a certificate: Java refuses a host name with " + rule
+                            + ". Give the host another name, or use its address");
+        }
     }
 
     /** Returns the names in a certificate. */

@@ -21,7 +21,9 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.List;
 import javax.security.auth.x500.X500Principal;
 
 /**
@@ -30,13 +32,16 @@ import javax.security.auth.x500.X500Principal;
  */
 record Identity(X509Certificate certificate, PrivateKey key) {
     /**
-     * How long a certificate is valid. An expired certificate stops all jobs. A shorter time would protect little: the
+     * How long a certificate is valid by default. An expired certificate stops all jobs. A shorter time would protect little: the
      * key of the authority, which could renew a certificate, is usually on the same disk.
      */
     static final Duration VALIDITY = Duration.ofDays(3_650);
 
     /** Certificates are valid from this long before now, because the clocks of other hosts may be late. */
     private static final Duration TOLERANCE = Duration.ofDays(1);
+
+    /** The tolerance takes no more than a tenth of a short validity. */
+    private static final int TOLERANCE_PART = 10;
 
     private static final int SERIAL_BITS = 120;
     private static final int YEAR_OF_LONG_TIMES = 2050;
@@ -68,23 +73,33 @@ record Identity(X509Certificate certificate, PrivateKey key) {
     }
 
     /** Creates the certificate of servers, signed by this authority. */
-    Identity server(HostNames hosts) throws GeneralSecurityException {
+    Identity server(HostNames hosts, Duration validity) throws GeneralSecurityException {
         KeyPair pair = newKeys();
-        return new Identity(certify(pair.getPublic(), hosts), pair.getPrivate());
+        return new Identity(certify(pair.getPublic(), hosts, validity), pair.getPrivate());
     }
 
     /** Signs a certificate of servers for an existing key. */
-    X509Certificate certify(PublicKey subject, HostNames hosts) throws GeneralSecurityException {
+    X509Certificate certify(PublicKey subject, HostNames hosts, Duration validity) throws GeneralSecurityException {
         return sign(
                 new X500Principal("CN=Claviger server"),
                 subject,
                 certificate.getSubjectX500Principal(),
                 key,
+                validity,
                 signs(),
                 // The nodes of a cluster are also clients of each other.
                 uses("12"),
                 extension(ALTERNATIVE_NAMES, false, hosts.encoded()),
                 extension(AUTHORITY_KEY, false, Der.element(Der.SEQUENCE, keyId(0x80, certificate.getPublicKey()))));
+    }
+
+    /** Returns for how long a certificate is valid, from its start. */
+    @SuppressWarnings("JavaUtilDate") // X509Certificate returns a java.util.Date.
+    static Duration validity(X509Certificate certificate) {
+        return Duration.between(
+                        certificate.getNotBefore().toInstant(),
+                        certificate.getNotAfter().toInstant())
+                .plusSeconds(1);
     }
 
     /** Returns the certificate as the text of a PEM file. */
@@ -121,22 +136,29 @@ record Identity(X509Certificate certificate, PrivateKey key) {
     private static Identity selfSigned(String name, byte[]... extensions) throws GeneralSecurityException {
         KeyPair pair = newKeys();
         X500Principal self = new X500Principal(name);
-        return new Identity(sign(self, pair.getPublic(), self, pair.getPrivate(), extensions), pair.getPrivate());
+        return new Identity(
+                sign(self, pair.getPublic(), self, pair.getPrivate(), VALIDITY, extensions), pair.getPrivate());
     }
 
     private static X509Certificate sign(
-            X500Principal name, PublicKey subject, X500Principal issuer, PrivateKey issuerKey, byte[]... extensions)
+            X500Principal name,
+            PublicKey subject,
+            X500Principal issuer,
+            PrivateKey issuerKey,
+            Duration validity,
+            byte[]... extensions)
             throws GeneralSecurityException {
         byte[][] all = Arrays.copyOf(extensions, extensions.length + 1);
         all[extensions.length] = extension(SUBJECT_KEY, false, keyId(Der.OCTET_STRING, subject));
-        Instant now = Instant.now();
+        // Clients that limit the validity count the tolerance too, and the last second.
+        Instant start = Instant.now().minus(Collections.min(List.of(TOLERANCE, validity.dividedBy(TOLERANCE_PART))));
         byte[] content = Der.element(
                 Der.SEQUENCE,
                 VERSION_3,
                 Der.element(Der.INTEGER, new BigInteger(SERIAL_BITS, new SecureRandom()).toByteArray()),
                 ECDSA_WITH_SHA256,
                 issuer.getEncoded(),
-                Der.element(Der.SEQUENCE, time(now.minus(TOLERANCE)), time(now.plus(VALIDITY))),
+                Der.element(Der.SEQUENCE, time(start), time(start.plus(validity).minusSeconds(1))),
                 name.getEncoded(),
                 subject.getEncoded(),
                 Der.element(0xa3, Der.element(Der.SEQUENCE, all)));
