@@ -6,8 +6,8 @@ import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteAdmin;
+import io.claviger.internal.ShellWords;
 
 /** Base class of the commands that inspect or administer a server. */
 abstract class AdminCommand extends CliCommand {
@@ -30,6 +30,6 @@ abstract class AdminCommand extends CliCommand {
     final String serverOption() {
         boolean given = spec.commandLine().getParseResult().hasMatchedOption("--url");
         String url = Connection.of(connection, name()).url().replaceFirst("\\?.*", "");
-        return given ? " --url " + LockWords.argument(url) : "";
+        return given ? " --url " + ShellWords.word(url) : "";
     }
 }

@@ -7,6 +7,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
+import io.claviger.internal.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -55,8 +56,9 @@ public final class WhyCommand extends OneLockCommand {
             lines.add(
                     "An administrator has taken it back. It is free when its holder confirms, or when its lease ends.");
         } else if (!holders.isEmpty()) {
-            lines.add("To take it back: claviger unlock --all" + server
-                    + (lock.name().startsWith("-") ? " -- " : " ") + LockWords.argument(lock.name()));
+            lines.add(ShellWords.command("claviger unlock --all" + server, lock.name())
+                    .map(command -> "To take it back: " + command)
+                    .orElse("No command can have this name as an argument. Take the lock back in the console."));
         }
         return lines;
     }

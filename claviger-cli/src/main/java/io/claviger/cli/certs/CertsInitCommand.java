@@ -6,9 +6,9 @@ import io.claviger.cli.options.ClientFiles;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.ConfigFile;
 import io.claviger.cli.options.YamlNames;
-import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
+import io.claviger.internal.ShellWords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -89,7 +89,7 @@ final class CertsInitCommand extends FilesCommand {
         configure(YamlNames.in(folder, ClientFiles.NAME), "url: " + ConfigFile.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
         String config =
-                LockWords.argument(YamlNames.in(folder, ServeCommand.FILE).toString());
+                ShellWords.word(YamlNames.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

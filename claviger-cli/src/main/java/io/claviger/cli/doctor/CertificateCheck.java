@@ -2,12 +2,15 @@ package io.claviger.cli.doctor;
 
 import io.claviger.cli.certs.HostNames;
 import io.claviger.cli.output.LockWords;
+import io.claviger.internal.ShellWords;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Checks the dates and the names of a certificate. */
 final class CertificateCheck {
@@ -34,10 +37,12 @@ final class CertificateCheck {
         Instant end = certificate.getNotAfter().toInstant();
         Instant start = certificate.getNotBefore().toInstant();
         if (end.isBefore(now)) {
-            findings.fault("The certificate of " + whose + " expired on " + day(end) + ". " + renew(certificate, ""));
+            findings.fault(
+                    "The certificate of " + whose + " expired on " + day(end) + ". " + renew(certificate, Stream.of()));
         } else if (end.isBefore(now.plus(NOTICE))) {
             findings.fault("The certificate of " + whose + " expires in "
-                    + LockWords.counted(Duration.between(now, end).toDays(), "day") + ". " + renew(certificate, ""));
+                    + LockWords.counted(Duration.between(now, end).toDays(), "day") + ". "
+                    + renew(certificate, Stream.of()));
         } else if (start.isAfter(now)) {
             findings.fault("The certificate of " + whose + " is not valid before " + day(start)
                     + ". Check the clock of this host.");
@@ -48,7 +53,7 @@ final class CertificateCheck {
             String known = String.join(", ", names.given());
             findings.fault("The certificate of " + whose + " is for " + (known.isEmpty() ? "no host" : known)
                     + ", not for " + String.join(", ", missing) + ". Use a name that it has, or get another one. "
-                    + renew(certificate, " " + String.join(" ", names.given()) + " " + String.join(" ", missing)));
+                    + renew(certificate, Stream.concat(names.given().stream(), missing.stream())));
         }
         return findings.faults() == before;
     }
@@ -58,9 +63,10 @@ final class CertificateCheck {
     }
 
     /** Says how to replace a certificate. Claviger can only replace those of its own authority. */
-    private static String renew(X509Certificate certificate, String hosts) {
+    private static String renew(X509Certificate certificate, Stream<String> hosts) {
         return certificate.getIssuerX500Principal().getName().equals("CN=Claviger authority")
-                ? "On the server: claviger certs renew" + hosts.replaceAll(" +", " ")
+                ? "On the server: claviger certs renew"
+                        + hosts.map(host -> " " + ShellWords.word(host)).collect(Collectors.joining())
                 : "Get a new one from the authority that signed it.";
     }
 }

@@ -3,7 +3,6 @@ package io.claviger.cli.output;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -21,9 +20,6 @@ public final class LockWords {
 
     /** Matches the default label of a client: its user, host, process id and program. */
     private static final Pattern PROCESS = Pattern.compile("(?:\\S+@)?(\\S+) pid (\\d+) (.+)");
-
-    /** Matches a word that a shell passes on unchanged. */
-    private static final Pattern PLAIN_ARGUMENT = Pattern.compile("[\\w./:@%+,][\\w./:@%+,=-]*");
 
     private LockWords() {}
 
@@ -148,24 +144,5 @@ public final class LockWords {
 
     public static String quoted(String name) {
         return "'" + TerminalText.of(name) + "'";
-    }
-
-    /**
-     * Returns a text as one argument that can be copied into a shell. Other clients choose names, so a name must not become a command. Control
-     * characters and the quotes beside them are escaped as in {@code $'\x0a'}, which bash and zsh understand, and which harms no other shell.
-     */
-    public static String argument(String text) {
-        if (PLAIN_ARGUMENT.matcher(text).matches()) {
-            return text;
-        }
-        if (TerminalText.of(text).equals(text)) {
-            return "'" + text.replace("'", "'\\''") + "'";
-        }
-        StringBuilder escaped = new StringBuilder("$'");
-        for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
-            boolean plain = each >= ' ' && each < 0x7F && each != '\'' && each != '\\';
-            escaped.append(plain ? String.valueOf((char) each) : String.format("\\x%02x", each));
-        }
-        return escaped.append("'").toString();
     }
 }

@@ -5,6 +5,7 @@ import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.ShellWords;
 import io.claviger.server.durable.Backup;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -53,7 +54,7 @@ public final class RestoreCommand extends DataCommand {
             Thread.sleep(wait.toMillis());
         }
         backup.restore(directory);
-        String option = dataDir.isPresent() ? " --data-dir " + TerminalText.of(directory.toString()) : "";
+        String option = dataDir.isPresent() ? " --data-dir " + ShellWords.word(directory.toString()) : "";
         out().println("restored " + LockWords.counted(backup.records(), "record") + " of " + backup.made() + " to "
                 + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
         return 0;

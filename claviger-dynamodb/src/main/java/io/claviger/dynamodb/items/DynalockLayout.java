@@ -11,6 +11,7 @@ import static io.claviger.dynamodb.items.DynalockRecord.WRITTEN_PATH;
 
 import io.claviger.Capability;
 import io.claviger.LockOptions;
+import io.claviger.internal.ShellWords;
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -120,8 +121,11 @@ public final class DynalockLayout implements Layout {
     public String foreign(String name) {
         return "the item '" + name
                 + "' of the table is a record that never ends, or none of the layout dynalock, so it is left alone; delete a"
-                + " record that is not wanted (claviger kv delete '" + name
-                + "'), lock another name, or open another partition";
+                + " record that is not wanted"
+                + ShellWords.commandInSentence("claviger kv delete", name)
+                        .map(command -> " (" + command + ")")
+                        .orElse("")
+                + ", lock another name, or open another partition";
     }
 
     // ------------------------------------------------------------------------------------------ writing

@@ -67,7 +67,7 @@ function Header() {
         <${Icon} d="M8 2.5a5.5 5.5 0 1 0 0 11zM8 2.5a5.5 5.5 0 0 1 0 11" /></button></div></header>`;
 }
 
-const Footer = ({command}) => html`<footer><span class="mono one">${shown(command)}</span><${Copy} text=${command} />
+const Footer = ({command}) => html`<footer><span class="mono one">${shown(command)}</span>${command && html`<${Copy} text=${command} />`}
   <span class="keys">${KEYS.map(([key, text]) => html`<span><kbd>${key}</kbd>${text}</span>`)}</span></footer>`;
 
 function App() {

@@ -2,7 +2,7 @@
 import {Chip, Command, First, Lease, Lock, Name, Nothing, Onward, Pager, Search, Table, Who, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
-import {clock, count, details, many, person, plain, quote, shown, size, stamp, whole} from './text.js';
+import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
 
 const parameter = key => state.route.p.get(key) ?? '';
 
@@ -47,7 +47,7 @@ export const locks = {
   command() {
     const q = parameter('q');
     const isPrefix = q && state.data.locks.length && state.data.locks.every(lock => lock.name.startsWith(q));
-    return 'claviger ls' + url() + (isPrefix ? ' ' + quote(q) : '');
+    return command('claviger ls' + url(), isPrefix ? q : '');
   },
   content() {
     const {data, route} = state;
@@ -113,7 +113,7 @@ export const records = {
   path: ({p}) => 'records?' + p,
   list: 'records',
   key: 'key',
-  command: () => 'claviger kv list' + url() + (parameter('q') && ' ' + quote(parameter('q'))),
+  command: () => command('claviger kv list' + url(), parameter('q')),
   content() {
     const {data} = state;
     const top = html`<${Top} title="Records" label="First characters of the key"><span class="dim">${many(data.total, 'record')} in all</span><//>`;
@@ -162,7 +162,7 @@ export const events = {
   path: ({p}) => 'events?' + p,
   list: 'events',
   key: 'number',
-  command: () => 'claviger history' + url() + (parameter('lock') && ' ' + quote(parameter('lock'))),
+  command: () => command('claviger history' + url(), parameter('lock')),
   content() {
     const {data} = state;
     const lock = parameter('lock'), problems = parameter('problems');

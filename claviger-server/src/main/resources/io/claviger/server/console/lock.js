@@ -2,7 +2,7 @@
 import {Command, Lease, Table, Who, url} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
-import {count, details, many, person, plain, quote, shown, stamp, whole} from './text.js';
+import {command, count, details, many, person, plain, shown, stamp, whole} from './text.js';
 
 const UNUSUAL = 3;
 const SHOWN_GRANTS = 5;
@@ -83,7 +83,7 @@ function Past({name, events, holders}) {
 
 export const lock = {
   path: ({argument}) => 'lock?' + new URLSearchParams({name: argument}),
-  command: () => `claviger ${state.data.in_use ? 'why' : 'history'}${url()} ${quote(state.route.argument)}`,
+  command: () => command(`claviger ${state.data.in_use ? 'why' : 'history'}${url()}`, state.route.argument),
   title: () => state.route.argument,
   content() {
     const {lock, events} = state.data;
@@ -154,7 +154,7 @@ export function Release() {
     <h1 id="ask">Stop ${shown(plain(client))}?</h1>
     <p>${shown(process)}<span class="name">${shown(name)}</span> for ${whole(lasting(claim.seconds))}.</p>
     <ol>${consequences(state.dialog).map(text => html`<li>${shown(text)}</li>`)}</ol>
-    <${Command} text=${`claviger unlock${url()} ${quote(name)} --token ${claim.token}`} />
+    <${Command} text=${command(`claviger unlock${url()} --token ${claim.token}`, name)} />
     ${problem && html`<p class="bad" role="alert">${shown(problem)}</p>`}
     <div class="end"><button class="btn" autofocus onclick=${close}>Cancel</button>
       <button class="btn fill danger" disabled=${busy} onclick=${() => stop(state.dialog)}>Stop ${shown(client.program)}</button></div></dialog>`;

@@ -1,7 +1,7 @@
 // Parts of pages that several views use.
 import {html} from './preact.js';
 import {PAGE, lasting, search, state, to, toLock} from './state.js';
-import {count, shown, whole} from './text.js';
+import {count, quote, shown, whole} from './text.js';
 
 /** A name of which, if it is long, the middle is cut and not the end. */
 export function Name({text, href}) {
@@ -34,14 +34,14 @@ export function Copy({text}) {
   return html`<button class="copy" title="Copy the command" onclick=${copy}>Copy</button>`;
 }
 
-export const Command = ({text}) => html`<div class="cmd">
+export const Command = ({text}) => text && html`<div class="cmd">
   <code>${text.split(' ').map(word => html`<span>${shown(word)}</span>${' '}`)}</code><${Copy} text=${text} /></div>`;
 
 /** The option that lets a command reach this server, if the default does not. */
 export function url() {
   const port = state.server?.ports.find(each => each.protocol === 'text')?.address.split(':').pop();
   const local = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
-  return !port || local && port === '7654' ? '' : ` --url ${location.hostname}${port === '7654' ? '' : ':' + port}`;
+  return !port || local && port === '7654' ? '' : ' --url ' + quote(location.hostname + (port === '7654' ? '' : ':' + port));
 }
 
 /** Columns as [class, width]; headings as [class, content, order]. */

@@ -42,14 +42,19 @@ const code = character => 'U+' + character.charCodeAt(0).toString(16).toUpperCas
 export const shown = text => text.split(HIDDEN)
   .map((part, i) => i % 2 ? html`<span class="ctl">${code(part)}</span>` : part);
 
-/** A word for the shell. */
-export const quote = text => /^[\w./:@-]+$/.test(text) ? text
-  : /[\p{C}\p{Zl}\p{Zp}]/u.test(text) ? `$'${[...new TextEncoder().encode(text)].map(escaped).join('')}'`
-  : `'${text.replace(/'/g, "'\\''")}'`;
+/** A word for bash, zsh and fish. ShellWords.java explains the rules. */
+export const quote = text => /^[\w./:@+,-]+$/.test(text) ? text
+  : /(?! )[\p{C}\p{Z}]| {2}/u.test(text) ? `"$(${printf(text)})"`
+  : text.replace(/([^'\\]+)|['\\]/g, (part, quoted) => quoted ? `'${part}'` : '\\' + part) || "''";
 
-/** A byte between $' and '. Quotes are escaped too, so that the text harms no shell that does not know $'. */
-const escaped = byte => byte < 0x20 || byte > 0x7e || byte === 0x27 || byte === 0x5c
-  ? '\\x' + byte.toString(16).padStart(2, '0') : String.fromCharCode(byte);
+const printf = text => `printf '${[...new TextEncoder().encode(text)].map(octal).join('')}'`;
+const octal = byte => String.fromCharCode(byte).replace(/[^\w./:]/, '\\' + byte.toString(8).padStart(3, '0'));
+
+/** A command with a name as its last argument, or without an empty name. It is empty for a name with NUL. */
+export const command = (start, name) => !name ? start
+  : name.includes('\0') ? ''
+  : name.endsWith('\n') ? `${printf(name)} | xargs -0 ${start} --`
+  : start + (name.startsWith('-') ? ' -- ' : ' ') + quote(name);
 
 /** A client as "program on host". */
 export const plain = client => client.host ? `${client.program} on ${client.host}` : client.program;
