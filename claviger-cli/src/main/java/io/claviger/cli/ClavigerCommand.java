@@ -24,6 +24,7 @@ import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Declarations;
 import io.claviger.cli.options.EnvironmentNames;
 import io.claviger.cli.options.OptionSources;
+import io.claviger.cli.options.StrayWords;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.output.Version;
@@ -35,12 +36,14 @@ import io.claviger.cli.serve.ServeCommand;
 import io.claviger.cli.table.TableCommand;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine;
+import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -138,10 +141,12 @@ final class ClavigerCommand extends GroupCommand {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 // By default, picocli reads more arguments from a file if an argument begins with '@'.
                 .setExpandAtFiles(false)
+                // Otherwise -host would be -h, and end with status 0.
+                .setPosixClusteredShortOptionsAllowed(false)
                 .setExecutionStrategy(parsed -> execute(parsed, context, sources))
                 .setParameterExceptionHandler((wrong, args) -> {
                     CommandLine command = wrong.getCommandLine();
-                    complain(command, errors.describe(wrong));
+                    complain(command, errors.describe(wrong, List.of(args)));
                     // The help is about the command line, not about files.
                     if (!(wrong.getCause() instanceof BadOptionException)) {
                         command.getErr()
@@ -184,16 +189,22 @@ final class ClavigerCommand extends GroupCommand {
     }
 
     private static int execute(ParseResult parsed, CliContext context, OptionSources sources) {
+        List<CommandLine> commands = parsed.asCommandLineList();
+        CommandLine last = commands.get(commands.size() - 1);
+        List<String> warnings = new ArrayList<>();
+        try {
+            warnings.addAll(StrayWords.check(parsed, last.getCommandSpec()));
+        } catch (BadOptionException wrong) {
+            throw new ExecutionException(last, "a word would be misread", wrong);
+        }
         Integer help = CommandLine.executeHelpRequest(parsed);
         if (help != null) {
             return help;
         }
-        List<CommandLine> commands = parsed.asCommandLineList();
-        CommandLine last = commands.get(commands.size() - 1);
-        warnings(parsed.commandSpec(), context).forEach(warning -> complain(last, warning));
-        for (String warning : sources.warnings()) {
-            complain(last, warning);
-        }
+        warnings.addAll(EnvironmentNames.ignored(context.environment(), last.getCommandSpec()));
+        warnings.addAll(warnings(parsed.commandSpec(), context));
+        warnings.addAll(sources.warnings());
+        warnings.forEach(warning -> complain(last, warning));
         return new RunLast().execute(parsed);
     }
 

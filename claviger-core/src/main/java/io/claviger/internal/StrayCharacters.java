@@ -87,7 +87,8 @@ public final class StrayCharacters {
         return kind >= 0 && text.indexOf(CLOSING.charAt(kind), 1) == text.length() - 1;
     }
 
-    private static String name(char c) {
+    /** Names an invisible character, such as {@code a tab}. */
+    public static String name(char c) {
         return switch (c) {
             case '\r' -> "a carriage return (a Windows line end)";
             case '\n' -> "a line end";

@@ -3,6 +3,7 @@ package io.claviger.cli.admin;
 import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
@@ -49,6 +50,9 @@ public final class HistoryCommand extends AdminCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
+    @OptionGroup
+    private final LiteralOption literal = new LiteralOption();
+
     @Argument(label = "NAME", optional = true)
     private String name = "";
 
@@ -61,6 +65,9 @@ public final class HistoryCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             List<HistoryEvent> events =
                     new ArrayList<>(admin.history(name, 0, RemoteAdmin.MAX_PAGE).events());
+            if (events.isEmpty()) {
+                literal.check(name);
+            }
             Collections.reverse(events);
             if (format.json) {
                 Json.printList(out(), "events", list -> events.forEach(event -> list.accept(json(event))));

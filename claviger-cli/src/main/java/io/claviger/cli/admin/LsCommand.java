@@ -2,6 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
@@ -13,6 +14,7 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** {@code claviger ls}: lists the locks in use. */
 @Command(
@@ -34,6 +36,9 @@ public final class LsCommand extends AdminCommand {
 
     @OptionGroup
     private final JsonOption format = new JsonOption();
+
+    @OptionGroup
+    private final LiteralOption literal = new LiteralOption();
 
     @Argument(label = "PREFIX", optional = true)
     private String prefix = "";
@@ -57,9 +62,16 @@ public final class LsCommand extends AdminCommand {
                 lock.waiting() == 0 ? "" : LockWords.number(lock.waiting()));
     }
 
+    private boolean hasLocks(RemoteAdmin admin) {
+        AtomicBoolean found = new AtomicBoolean();
+        admin.forEachLock(prefix, lock -> found.set(true));
+        return found.get();
+    }
+
     @Override
     protected int run() {
         try (RemoteAdmin admin = open()) {
+            literal.check(prefix, () -> hasLocks(admin));
             if (format.json) {
                 Json.printList(
                         out(), "locks", list -> admin.forEachLock(prefix, lock -> list.accept(AdminJson.lock(lock))));

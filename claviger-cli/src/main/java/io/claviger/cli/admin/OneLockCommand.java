@@ -2,6 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
@@ -16,6 +17,9 @@ import java.util.Optional;
 abstract class OneLockCommand extends AdminCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
+
+    @OptionGroup
+    private final LiteralOption literal = new LiteralOption();
 
     @Argument(label = "NAME")
     private String lock = "";
@@ -32,6 +36,9 @@ abstract class OneLockCommand extends AdminCommand {
         LockSelection.checkNames(List.of(lock));
         try (RemoteAdmin admin = open()) {
             Optional<Report> report = admin.lock(lock);
+            if (report.isEmpty()) {
+                literal.check(lock);
+            }
             if (format.json) {
                 Json.print(out(), report.map(AdminJson::report).orElseGet(() -> AdminJson.free(lock)));
             } else {

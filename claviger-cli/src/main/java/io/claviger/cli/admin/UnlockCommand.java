@@ -1,11 +1,13 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.run.LockSelection;
@@ -58,6 +60,9 @@ public final class UnlockCommand extends AdminCommand {
     @Option(name = "--now", description = "free the lock at once, even if the holder still works")
     private boolean now;
 
+    @OptionGroup
+    private final LiteralOption literal = new LiteralOption();
+
     @Argument(label = "NAME")
     private String lock = "";
 
@@ -76,6 +81,9 @@ public final class UnlockCommand extends AdminCommand {
             int count = admin.unlock(lock, choice.grants(), now ? Urgency.NOW : Urgency.WHEN_SAFE);
             if (count == 0) {
                 boolean inUse = admin.lock(lock).isPresent();
+                if (!inUse) {
+                    literal.check(lock);
+                }
                 complain(TerminalText.of(lock) + (inUse ? " is in use, but " + choice.absent() : " is free already"));
                 return NOTHING;
             }
@@ -126,7 +134,8 @@ public final class UnlockCommand extends AdminCommand {
 
     private Choice choice() {
         if ((all ? 1 : 0) + (token.isPresent() ? 1 : 0) + (key.isPresent() ? 1 : 0) != 1) {
-            throw new BadOptionException("choose one of --all, --token T and --key K");
+            throw new BadOptionException(
+                    "choose one of --all, --token T and --key K, to say which holders lose the lock");
         }
         if (key.isPresent()) {
             if (!key.get().matches(UUID)) {

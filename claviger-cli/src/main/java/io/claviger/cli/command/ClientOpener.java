@@ -143,7 +143,7 @@ public final class ClientOpener implements Connection.Opener {
             throw new BadOptionException(
                     "--grace",
                     Durations.format(grace) + " is more than half of the session's time to live, "
-                            + Durations.format(ttl));
+                            + Durations.format(ttl) + GraceRules.SESSION);
         }
         return ttl;
     }

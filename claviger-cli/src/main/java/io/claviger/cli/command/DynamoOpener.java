@@ -88,7 +88,9 @@ final class DynamoOpener {
         }
         if (!Connection.isEnoughLease(lease, grace)) {
             throw new BadOptionException(
-                    "--grace", Durations.format(grace) + " is too long for the lease of " + Durations.format(lease));
+                    "--grace",
+                    Durations.format(grace) + " is too long for the lease of " + Durations.format(lease)
+                            + GraceRules.LEASE);
         }
         return lease;
     }

@@ -37,7 +37,7 @@ final class KvDeleteCommand extends StoreCommand {
             throw new BadOptionException("--if-version", "cannot be 0, because there is nothing to delete");
         }
         holding.check();
-        return store -> delete(holding.guard(store), expected);
+        return onKey(key, store -> delete(holding.guard(store), expected));
     }
 
     private int delete(KeyValueStore store, OptionalLong expected) {

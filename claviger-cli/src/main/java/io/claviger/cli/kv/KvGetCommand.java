@@ -43,9 +43,11 @@ final class KvGetCommand extends StoreCommand {
     @Override
     Work work() {
         StoreArguments.key(key);
-        return store -> store.get(key)
-                .map(entry -> format.json ? printJson(entry) : print(entry))
-                .orElseGet(() -> absent(key));
+        return onKey(
+                key,
+                store -> store.get(key)
+                        .map(entry -> format.json ? printJson(entry) : print(entry))
+                        .orElseGet(() -> absent(key)));
     }
 
     private int printJson(Entry entry) {

@@ -49,7 +49,10 @@ final class KvListCommand extends StoreCommand {
     @Override
     Work work() {
         StoreArguments.prefix(prefix);
-        return format.json ? this::printJson : this::print;
+        return store -> {
+            literal.check(prefix, () -> store.entries(prefix).iterator().hasNext());
+            return format.json ? printJson(store) : print(store);
+        };
     }
 
     private int printJson(KeyValueStore store) {

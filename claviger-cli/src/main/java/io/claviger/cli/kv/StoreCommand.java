@@ -9,6 +9,7 @@ import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
@@ -22,6 +23,9 @@ abstract class StoreCommand extends CliCommand {
 
     @OptionGroup
     private final ConnectionOptions connection = new ConnectionOptions();
+
+    @OptionGroup
+    final LiteralOption literal = new LiteralOption();
 
     StoreCommand(CliContext context) {
         super(context);
@@ -69,6 +73,14 @@ abstract class StoreCommand extends CliCommand {
             throw ClientOpener.badUrl(
                     place, "has no records" + (place.isTable() ? ". Only tables with layout=dynalock have them" : ""));
         }
+    }
+
+    /** Returns work that first refuses a key that was probably not meant so, unless it has a record. */
+    final Work onKey(String key, Work work) {
+        return store -> {
+            literal.check(key, () -> store.get(key).isPresent());
+            return work.in(store);
+        };
     }
 
     /** Reports that there is no such record, and returns the exit status for it. */

@@ -39,9 +39,11 @@ abstract class StoreWriteCommand extends StoreCommand {
         holding.check();
         // Last, because standard input may take long.
         Value value = StoreArguments.value(argument, content.form, context.in());
-        return store -> write(holding.guard(store), key, value, expected, options)
-                .map(this::report)
-                .orElseGet(() -> mismatch(store, key, expected.orElseThrow()));
+        return onKey(
+                key,
+                store -> write(holding.guard(store), key, value, expected, options)
+                        .map(this::report)
+                        .orElseGet(() -> mismatch(store, key, expected.orElseThrow())));
     }
 
     private static Optional<Entry> write(

@@ -6,6 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** Knows the environment variables of all options, and warns of unknown ones. */
 public final class EnvironmentNames {
@@ -49,6 +51,23 @@ public final class EnvironmentNames {
                         + suggestion(variable.getKey(), known))
                 .sorted()
                 .toList();
+    }
+
+    /** Returns a warning for each variable that would set an option of this command, but is not read. */
+    public static List<String> ignored(Map<String, String> environment, CommandSpec command) {
+        List<String> warnings = new ArrayList<>();
+        for (OptionSpec option : command.options()) {
+            if (OptionSources.isCommandLineOnly(option)
+                    && option.originalStringValues().isEmpty()) {
+                String variable = OptionSources.variable(option);
+                if (!OTHERS.contains(variable)
+                        && !environment.getOrDefault(variable, "").isEmpty()) {
+                    warnings.add("ignoring " + variable + ". Write " + option.longestName()
+                            + " on the command line: a forgotten variable must not delete or overwrite anything");
+                }
+            }
+        }
+        return warnings;
     }
 
     private static String suggestion(String name, List<String> known) {

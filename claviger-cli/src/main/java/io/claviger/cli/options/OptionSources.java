@@ -183,7 +183,7 @@ public final class OptionSources implements IDefaultValueProvider {
                 .or(() -> ofEnvironment(option).map(Value::text));
     }
 
-    private static boolean isCommandLineOnly(OptionSpec option) {
+    static boolean isCommandLineOnly(OptionSpec option) {
         return option.userObject() instanceof Field field
                 && field.getDeclaringClass().isAnnotationPresent(CommandLineOnly.class);
     }

@@ -9,30 +9,41 @@ final class Typos {
     /** A word is suggested only if it differs in at most this many letters. */
     private static final int MOST = 2;
 
+    /** A word up to this length may differ in one letter only: {@code ttl} is no typo for {@code tls}. */
+    private static final int SHORT = 4;
+
     private Typos() {}
 
     /** Returns the known word that is most like the typed one; empty if none is similar. */
     static Optional<String> nearest(Collection<String> known, String typed) {
         return known.stream()
-                .filter(word -> distance(word, typed) <= Math.min(MOST, typed.length() - 1))
+                .filter(word ->
+                        distance(word, typed) <= Math.min(typed.length() <= SHORT ? 1 : MOST, typed.length() - 1))
                 .min(Comparator.comparingInt(word -> distance(word, typed)));
     }
 
-    /** Returns the number of letters to insert, remove or replace to turn one text into the other. */
+    /** Returns the number of letters to insert, remove, replace or swap with a neighbour to turn one text into the other. */
     private static int distance(String from, String to) {
-        int[] row = new int[to.length() + 1];
-        for (int j = 0; j < row.length; j++) {
-            row[j] = j;
+        if (Math.abs(from.length() - to.length()) > MOST) {
+            return Integer.MAX_VALUE;
         }
-        for (int i = 1; i <= from.length(); i++) {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j < row.length; j++) {
-                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-                diagonal = row[j];
-                row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
+        int[][] steps = new int[from.length() + 1][to.length() + 1];
+        for (int i = 0; i <= from.length(); i++) {
+            for (int j = 0; j <= to.length(); j++) {
+                if (i == 0 || j == 0) {
+                    steps[i][j] = i + j;
+                    continue;
+                }
+                int replaced = steps[i - 1][j - 1] + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
+                steps[i][j] = Math.min(replaced, 1 + Math.min(steps[i - 1][j], steps[i][j - 1]));
+                if (i > 1
+                        && j > 1
+                        && from.charAt(i - 1) == to.charAt(j - 2)
+                        && from.charAt(i - 2) == to.charAt(j - 1)) {
+                    steps[i][j] = Math.min(steps[i][j], 1 + steps[i - 2][j - 2]);
+                }
             }
         }
-        return row[to.length()];
+        return steps[from.length()][to.length()];
     }
 }

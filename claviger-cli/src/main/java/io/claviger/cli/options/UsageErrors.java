@@ -1,5 +1,7 @@
 package io.claviger.cli.options;
 
+import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
@@ -24,13 +26,22 @@ public final class UsageErrors {
         return option == null ? problem : line(option, problem);
     }
 
+    /** Describes an error in a variable or a configuration file. */
     public String describe(ParameterException wrong) {
+        return describe(wrong, List.of());
+    }
+
+    /** @param args the whole command line, which may show the cause */
+    public String describe(ParameterException wrong, List<String> args) {
         CommandLine command = wrong.getCommandLine();
         if (wrong.getCause() instanceof BadOptionException bad) {
             return describe(bad, command.getCommandSpec());
         }
         if (wrong instanceof UnmatchedArgumentException unmatched) {
-            return unmatched(unmatched, command);
+            CommandSpec spec = command.getCommandSpec();
+            return new StrayWords(spec, args)
+                    .explain()
+                    .orElseGet(() -> unmatched(unmatched.getUnmatched().get(0), spec, args));
         }
         if (wrong instanceof MissingParameterException missing) {
             return missing(missing.getMissing().get(0), command.getCommandSpec());
@@ -45,12 +56,25 @@ public final class UsageErrors {
     }
 
     private String line(ArgSpec argument, String problem) {
-        return argument instanceof OptionSpec option
-                ? option.longestName() + " " + problem
-                        + sources.find(option)
-                                .map(value -> " (" + value.source() + ")")
-                                .orElse("")
-                : argument.paramLabel() + " " + problem;
+        if (!(argument instanceof OptionSpec option)) {
+            return argument.paramLabel() + " " + problem;
+        }
+        String source =
+                sources.find(option).map(value -> " (" + value.source() + ")").orElse("");
+        return option.longestName() + " " + problem + source + otherSources(option, problem);
+    }
+
+    /** Names the sources of the other options in a message, because the user cannot see them on the command line. */
+    private String otherSources(OptionSpec wrong, String problem) {
+        List<String> words = List.of(problem.split("[ ,.:]", -1));
+        return wrong.command().options().stream()
+                .filter(other -> !other.equals(wrong) && words.contains(other.longestName()))
+                .flatMap(other ->
+                        sources
+                                .find(other)
+                                .map(value -> ". " + other.longestName() + " is set by " + value.source())
+                                .stream())
+                .collect(Collectors.joining());
     }
 
     private static String missing(ArgSpec missing, CommandSpec command) {
@@ -64,44 +88,36 @@ public final class UsageErrors {
                 : name + " needs a value: " + name + " " + option.paramLabel();
     }
 
-    private static String unmatched(UnmatchedArgumentException unmatched, CommandLine command) {
-        String first = unmatched.getUnmatched().get(0);
-        boolean isOption = first.startsWith("-");
-        if (command.getSubcommands().isEmpty()) {
-            return isOption
-                    ? "unknown option " + first.replaceFirst("=.*", "") + suggestion(similarOption(unmatched, command))
-                    : "unexpected argument '" + first + "'";
+    private static String unmatched(String word, CommandSpec command, List<String> args) {
+        // The value may be a password.
+        String option = word.startsWith("-") ? word.split("=", -1)[0] : "";
+        if (!command.subcommands().isEmpty()) {
+            return unknownCommand(word, option, command, args);
         }
-        if (isOption) {
-            return "no command after " + first;
+        if (option.isEmpty()) {
+            return "unexpected argument '" + word + "'";
         }
-        if (first.equals("lock") && command.getParent() == null) {
-            return "unknown command 'lock'. To run a command under a lock: claviger run NAME -- COMMAND."
-                    + " To hold a lock: claviger hold NAME";
-        }
-        if (first.equals("version") && command.getParent() == null) {
-            return "unknown command 'version'" + suggestion("--version");
-        }
-        return "unknown command '" + first + "'"
-                + suggestion(
-                        Typos.nearest(command.getSubcommands().keySet(), first).orElse(""));
+        String advice = Advice.ofOption(command, option);
+        boolean mayBeArgument = !option.startsWith("--")
+                && !command.positionalParameters().isEmpty()
+                && !args.contains(TypedWords.SEPARATOR);
+        return "unknown option " + option
+                + (advice.isEmpty() && mayBeArgument
+                        ? ". Write -- before an argument that begins with a hyphen"
+                        : advice);
     }
 
-    private static String suggestion(String similar) {
-        return similar.isEmpty() ? "" : ". Did you mean " + similar + "?";
-    }
-
-    /** Returns an option that is spelt similarly, or that ends like the unknown one: --text-port for --port. */
-    private static String similarOption(UnmatchedArgumentException unmatched, CommandLine command) {
-        if (!unmatched.getSuggestions().isEmpty()) {
-            return unmatched.getSuggestions().get(0);
+    private static String unknownCommand(String word, String option, CommandSpec group, List<String> args) {
+        // Before a command, an option takes the next word as its value, even if that is the command.
+        for (int at = 1; at < args.size() && !args.get(at).equals(TypedWords.SEPARATOR); at++) {
+            String before = args.get(at - 1).split("=", -1)[0];
+            if (before.startsWith("-") && group.subcommands().containsKey(args.get(at))) {
+                return "write " + before + " after the command: " + group.qualifiedName() + " " + args.get(at) + " "
+                        + before;
+            }
         }
-        String ending =
-                unmatched.getUnmatched().get(0).replaceFirst("^--?", "-").replaceFirst("=.*", "");
-        return command.getCommandSpec().options().stream()
-                .map(OptionSpec::longestName)
-                .filter(name -> ending.length() > 2 && name.endsWith(ending))
-                .findFirst()
-                .orElse("");
+        return option.isEmpty()
+                ? "unknown command '" + word + "'" + Advice.ofCommand(group, word)
+                : "no command after " + option;
     }
 }

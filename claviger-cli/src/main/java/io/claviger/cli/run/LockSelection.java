@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -26,9 +25,6 @@ import java.util.stream.Collectors;
  */
 public record LockSelection(
         List<String> names, Optional<Duration> waitLimit, boolean skips, Kind kind, LockOptions options) {
-    /** Matches a unit of time. It becomes the first name if the user writes {@code --wait 10 minutes}. */
-    private static final Pattern UNIT = Pattern.compile("(sec|min|second|minute|hour|day)s?");
-
     /** The kind of the locks. */
     private sealed interface Kind {}
 
@@ -47,9 +43,8 @@ public record LockSelection(
      */
     static LockSelection of(List<String> names, LockingOptions options) {
         checkNames(names);
-        if (names.size() > 1 && UNIT.matcher(names.get(0)).matches()) {
-            throw new BadOptionException("'" + names.get(0)
-                    + "' would be the name of a lock. Write a duration as one word: " + Durations.EXAMPLES);
+        for (String name : names) {
+            options.literal.check(name);
         }
         return new LockSelection(
                 List.copyOf(names),
@@ -111,7 +106,7 @@ public record LockSelection(
 
     private static Optional<Duration> waitLimit(LockingOptions.Waiting options) {
         if (options.noWait && options.limit.isPresent()) {
-            throw new BadOptionException("--wait", "cannot be combined with --no-wait");
+            throw new BadOptionException("--wait", "cannot be combined with --no-wait, which gives up at once");
         }
         boolean triesOnce = options.noWait || (options.skips() && options.limit.isEmpty());
         return triesOnce ? Optional.of(Duration.ZERO) : options.limit;
@@ -122,25 +117,30 @@ public record LockSelection(
         Optional<Integer> capacity = options.kind.capacity;
         Optional<Integer> permits = options.more.permits;
         if (shared && options.kind.exclusive) {
-            throw new BadOptionException("--shared", "cannot be combined with --exclusive");
+            throw new BadOptionException(
+                    "--shared", "cannot be combined with --exclusive: a holder is a reader or the writer");
         }
         if (shared || options.kind.exclusive) {
             if (capacity.isPresent() || permits.isPresent()) {
                 throw new BadOptionException(
                         capacity.isPresent() ? "--capacity" : "--permits",
-                        "cannot be combined with " + (shared ? "--shared" : "--exclusive"));
+                        "cannot be combined with " + (shared ? "--shared" : "--exclusive")
+                                + ": a name is a semaphore or a reader-writer lock, never both");
             }
             return shared ? new Reader() : new Writer();
         }
         if (capacity.isEmpty()) {
             if (permits.isPresent()) {
-                throw new BadOptionException("--permits", "needs --capacity as well");
+                throw new BadOptionException(
+                        "--permits", "needs --capacity as well, the number of permits that the semaphore has");
             }
             return new Mutex();
         }
         int taken = permits.orElse(1);
         if (taken > capacity.get()) {
-            throw new BadOptionException("--permits", taken + " is more than --capacity " + capacity.get());
+            throw new BadOptionException(
+                    "--permits",
+                    taken + " is more than --capacity " + capacity.get() + ", so it could never be granted");
         }
         return new Semaphore(taken, capacity.get());
     }
@@ -150,7 +150,7 @@ public record LockSelection(
         if (options.waiting.atLeast.isPresent()) {
             Duration minimum = options.waiting.atLeast.get();
             if (minimum.isZero()) {
-                throw new BadOptionException("--at-least", "0 is too short. A minimum time is such as 10m");
+                throw new BadOptionException("--at-least", "0 is too short. Leave it out to release the lock at once");
             }
             lock = lock.withAtLeast(minimum);
         }

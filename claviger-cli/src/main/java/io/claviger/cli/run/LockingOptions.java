@@ -1,6 +1,7 @@
 package io.claviger.cli.run;
 
 import io.claviger.cli.command.CommandHelp;
+import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -17,6 +18,9 @@ final class LockingOptions {
 
     @OptionGroup
     final More more = new More();
+
+    @OptionGroup
+    final LiteralOption literal = new LiteralOption();
 
     LockingOptions() {
         this(new Waiting());

@@ -7,12 +7,14 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.command.GraceRules;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
+import io.claviger.cli.options.StrayWords;
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
@@ -107,11 +109,11 @@ public final class RunCommand extends CliCommand {
                 lease,
                 Optional.of(grace));
         if (lease.isPresent() && !Connection.isEnoughLease(lease.get(), grace)) {
-            throw new BadOptionException("--lease", tooShort(lease.get()));
+            throw new BadOptionException("--lease", tooShort(lease.get()) + GraceRules.LEASE);
         }
         // A table refuses --session-ttl, whatever its value.
         if (ttl.isPresent() && !connection.isTable() && !Connection.isEnoughSession(ttl.get(), grace)) {
-            throw new BadOptionException("--session-ttl", tooShort(ttl.get()));
+            throw new BadOptionException("--session-ttl", tooShort(ttl.get()) + GraceRules.SESSION);
         }
         return connection;
     }
@@ -195,7 +197,7 @@ public final class RunCommand extends CliCommand {
         List<String> all = spec.commandLine().getParseResult().originalArgs();
         int separator = all.indexOf(SEPARATOR);
         if (separator < 0 || separator == all.size() - 1) {
-            throw new BadOptionException("no command. Write it after '--': claviger run NAME -- COMMAND");
+            throw new BadOptionException(StrayWords.NO_COMMAND);
         }
         List<String> command = all.subList(separator + 1, all.size());
         if (command.get(0).isEmpty()) {

@@ -1,0 +1,43 @@
+package io.claviger.cli.command;
+
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.SuspectNames;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The option of the commands that take the name of a lock or the key of a record. A command that only looks a name up
+ * checks it after it has found nothing, because a name that exists is no mistake.
+ */
+@Heading(CommandHelp.MORE)
+public final class LiteralOption {
+    @Option(name = SuspectNames.LITERAL, description = "accept names that look like mistakes")
+    private boolean literal;
+
+    /**
+     * Checks a name or a key, unless the option is set.
+     *
+     * @throws BadOptionException if it was probably not meant so
+     */
+    public void check(String name) {
+        if (!literal) {
+            SuspectNames.check(name);
+        }
+    }
+
+    /**
+     * Like {@link #check(String)}, but accepts a name that exists.
+     *
+     * @param exists is asked only about a name that would be refused
+     */
+    public void check(String name, BooleanSupplier exists) {
+        try {
+            check(name);
+        } catch (BadOptionException suspect) {
+            if (!exists.getAsBoolean()) {
+                throw suspect;
+            }
+        }
+    }
+}
