@@ -94,12 +94,10 @@ class MisreadWordsTest {
                 "show --json %s",
                 "unlock --all %s",
                 "history %s",
-                "ls %s",
                 "kv get %s",
                 "kv put %s v",
                 "kv cas %s 0 v",
-                "kv delete %s",
-                "kv list %s"
+                "kv delete %s"
             })
     void everyCommandRefusesASuspectName(String line) throws Exception {
         assertThat(refusal(line.replace("%s", "absent\r"))).contains("carriage return", "--literal");
@@ -107,11 +105,16 @@ class MisreadWordsTest {
     }
 
     @Test
+    void aPastedOptionIsNoPrefix() throws Exception {
+        assertThat(refusal("ls –json")).contains("Type it again: --json");
+        assertThat(refusal("kv list –json")).contains("Type it again: --json");
+    }
+
+    @Test
     void aNameThatExistsIsNoMistake() throws Exception {
         try (LockClient client = LockClient.connect(url)) {
             assertThat(client.lock("held\r").tryAcquire()).isPresent();
             assertThat(run(0, "why held\r").out()).contains("unlock --all \"$(printf 'held\\015')\"");
-            run(0, "ls held\r");
             run(0, "unlock --all --now held\r");
         }
         run(0, "kv put --literal key\r 1");

@@ -71,7 +71,7 @@ public final class LsCommand extends AdminCommand {
     @Override
     protected int run() {
         try (RemoteAdmin admin = open()) {
-            literal.check(prefix, () -> hasLocks(admin));
+            literal.checkPrefix(prefix, () -> hasLocks(admin));
             if (format.json) {
                 Json.printList(
                         out(), "locks", list -> admin.forEachLock(prefix, lock -> list.accept(AdminJson.lock(lock))));

@@ -134,8 +134,7 @@ public final class UnlockCommand extends AdminCommand {
 
     private Choice choice() {
         if ((all ? 1 : 0) + (token.isPresent() ? 1 : 0) + (key.isPresent() ? 1 : 0) != 1) {
-            throw new BadOptionException(
-                    "choose one of --all, --token T and --key K, to say which holders lose the lock");
+            throw new BadOptionException("choose one of --all, --token T and --key K");
         }
         if (key.isPresent()) {
             if (!key.get().matches(UUID)) {

@@ -88,8 +88,7 @@ final class CertsInitCommand extends FilesCommand {
         // The last file, because clients on this host use it at once.
         configure(YamlNames.in(folder, ClientFiles.NAME), "url: " + ConfigFile.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
-        String config =
-                ShellWords.word(YamlNames.in(folder, ServeCommand.FILE).toString());
+        String config = ShellWords.word(YamlNames.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

@@ -40,4 +40,11 @@ public final class LiteralOption {
             }
         }
     }
+
+    /** Refuses a prefix that was meant as an option, unless names begin with it. A prefix may end anywhere, even at a blank. */
+    public void checkPrefix(String prefix, BooleanSupplier exists) {
+        if (SuspectNames.beginsWithOtherDash(prefix)) {
+            check(prefix, exists);
+        }
+    }
 }

@@ -50,7 +50,7 @@ final class KvListCommand extends StoreCommand {
     Work work() {
         StoreArguments.prefix(prefix);
         return store -> {
-            literal.check(prefix, () -> store.entries(prefix).iterator().hasNext());
+            literal.checkPrefix(prefix, () -> store.entries(prefix).iterator().hasNext());
             return format.json ? printJson(store) : print(store);
         };
     }

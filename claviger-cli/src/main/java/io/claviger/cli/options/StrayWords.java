@@ -46,9 +46,7 @@ public final class StrayWords {
         StrayWords line = new StrayWords(command, parsed.originalArgs());
         line.checkHelp();
         // Only run takes any number of names. For the other commands, one word too many is an error anyway.
-        if (!line.isRun()
-                || command.commandLine().isUsageHelpRequested()
-                || command.commandLine().isVersionHelpRequested()) {
+        if (!line.isRun() || asksForHelp(parsed)) {
             return List.of();
         }
         if (!line.hasSeparator) {
@@ -56,6 +54,20 @@ public final class StrayWords {
         }
         boolean isLiteral = command.findOption(SuspectNames.LITERAL).getValue();
         return isLiteral ? List.of() : line.checkNames();
+    }
+
+    private static boolean asksForHelp(ParseResult parsed) {
+        return parsed.isUsageHelpRequested()
+                || parsed.isVersionHelpRequested()
+                || (parsed.hasSubcommand() && asksForHelp(parsed.subcommand()));
+    }
+
+    /** Returns the first word that is neither an argument nor an option of the command. */
+    Optional<String> unknownOption() {
+        return words.stream()
+                .filter(word -> word.option() == null && !word.isArgument())
+                .map(Word::text)
+                .findFirst();
     }
 
     /** Returns the cause of an error that picocli has found; empty if picocli's own description is right. */

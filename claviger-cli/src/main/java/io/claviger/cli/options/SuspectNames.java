@@ -76,7 +76,7 @@ public final class SuspectNames {
             return Optional.empty();
         }
         // A name can begin with a plain hyphen only after "--", where it is meant so.
-        if (name.charAt(0) != '-' && isDash(name.charAt(0))) {
+        if (beginsWithOtherDash(name)) {
             return ofOption(name);
         }
         Optional<String> stray = StrayCharacters.describe(name);
@@ -106,8 +106,7 @@ public final class SuspectNames {
     }
 
     private static boolean isLongOption(String text) {
-        int dashes =
-                text.startsWith("--") ? 2 : !text.isEmpty() && text.charAt(0) != '-' && isDash(text.charAt(0)) ? 1 : 0;
+        int dashes = text.startsWith("--") ? 2 : beginsWithOtherDash(text) ? 1 : 0;
         return dashes > 0 && text.length() > dashes && Character.isLowerCase(text.charAt(dashes));
     }
 
@@ -119,6 +118,11 @@ public final class SuspectNames {
             typed.append(isDash(c) ? '-' : c);
         }
         return TypedWords.SEPARATOR + typed.toString().replaceFirst("^-+", "");
+    }
+
+    /** Returns whether a word begins with a character that only looks like a hyphen. */
+    public static boolean beginsWithOtherDash(String word) {
+        return !word.isEmpty() && word.charAt(0) != '-' && isDash(word.charAt(0));
     }
 
     private static boolean isDash(char c) {

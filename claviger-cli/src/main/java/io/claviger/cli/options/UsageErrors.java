@@ -44,7 +44,14 @@ public final class UsageErrors {
                     .orElseGet(() -> unmatched(unmatched.getUnmatched().get(0), spec, args));
         }
         if (wrong instanceof MissingParameterException missing) {
-            return missing(missing.getMissing().get(0), command.getCommandSpec());
+            // An argument that begins with a hyphen is missing because it looks like an option.
+            CommandSpec spec = command.getCommandSpec();
+            ArgSpec first = missing.getMissing().get(0);
+            return new StrayWords(spec, args)
+                    .unknownOption()
+                    .filter(word -> first.isPositional())
+                    .map(word -> unmatched(word, spec, args))
+                    .orElseGet(() -> missing(first, spec));
         }
         if (wrong instanceof OverwrittenOptionException twice && twice.getOverwritten() instanceof OptionSpec option) {
             return option.longestName() + " is given twice";
@@ -90,7 +97,7 @@ public final class UsageErrors {
 
     private static String unmatched(String word, CommandSpec command, List<String> args) {
         // The value may be a password.
-        String option = word.startsWith("-") ? word.split("=", -1)[0] : "";
+        String option = word.startsWith("-") ? word.split("[=\\h]", -1)[0] : "";
         if (!command.subcommands().isEmpty()) {
             return unknownCommand(word, option, command, args);
         }
