@@ -3,6 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.GraceRules;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.testkit.DynamoEmulator;
 import io.claviger.testkit.FaultProxy;
@@ -171,7 +172,7 @@ class RunOnTableE2eTest {
         assertRefused(
                 here(Emulated.url(table) + "&lease=4s", "run", "n", "--", "true"),
                 2,
-                "claviger run: --grace 5s is too long for the lease of 4s");
+                "claviger run: --grace 5s is too long for the lease of 4s" + GraceRules.LEASE);
         assertThat(here(Emulated.url(table), "run", "--grace=30s", "n", "--", "true")
                         .status())
                 .isZero();
