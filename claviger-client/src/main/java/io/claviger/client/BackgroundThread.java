@@ -29,6 +29,26 @@ final class BackgroundThread {
 
     static final long LOOK_NANOS = 1_000_000 * LOOK_MILLIS;
 
+    /** A connection that this thread watches. */
+    interface Watched {
+        /** Reads the available bytes, unless another thread is the reader. Returns whether this thread did. */
+        boolean readNow();
+
+        /** Returns whether the background thread ignores this connection, because a calling thread reads. */
+        boolean isLeftToCallers();
+
+        void setLeftToCallers(boolean left);
+
+        /** Sends the remaining frames, since the socket has room again. */
+        void roomAgain();
+
+        /** Returns whether a calling thread has read for so long that it will call the background thread when it stops. */
+        boolean isReadForLong();
+
+        /** Returns whether a calling thread reads, or is about to. */
+        boolean isReadByCaller();
+    }
+
     private static volatile @Nullable BackgroundThread instance;
 
     private final Selector selector = openSelector();
@@ -84,7 +104,7 @@ final class BackgroundThread {
     }
 
     /** Starts to read from a new connection. */
-    void add(SocketStream stream, SocketChannel channel) {
+    void add(Watched stream, SocketChannel channel) {
         execute(() -> {
             try {
                 channel.register(selector, SelectionKey.OP_READ, stream);
@@ -95,12 +115,12 @@ final class BackgroundThread {
     }
 
     /** Continues to send as soon as the socket has room again. */
-    void awaitRoom(SocketStream stream) {
+    void awaitRoom(Watched stream) {
         execute(() -> want(stream, SelectionKey.OP_WRITE));
     }
 
     /** Reads from a connection again that was left to calling threads. */
-    void readAgain(SocketStream stream) {
+    void readAgain(Watched stream) {
         if (stream.isLeftToCallers()) {
             execute(() -> {
                 stream.setLeftToCallers(false);
@@ -109,7 +129,7 @@ final class BackgroundThread {
         }
     }
 
-    private void want(SocketStream stream, int operation) {
+    private void want(Watched stream, int operation) {
         for (SelectionKey key : selector.keys()) {
             if (key.attachment() == stream && key.isValid()) {
                 key.interestOpsOr(operation);
@@ -162,7 +182,7 @@ final class BackgroundThread {
     }
 
     private void ready(SelectionKey key) {
-        SocketStream stream = (SocketStream) key.attachment();
+        Watched stream = (Watched) key.attachment();
         try {
             if (key.isWritable()) {
                 key.interestOpsAnd(~SelectionKey.OP_WRITE);
@@ -180,7 +200,7 @@ final class BackgroundThread {
 
     /** Reads again from a connection that no calling thread reads. Returns whether this thread can stop checking the connection. */
     private static boolean resumeReading(SelectionKey key) {
-        SocketStream stream = (SocketStream) key.attachment();
+        Watched stream = (Watched) key.attachment();
         try {
             if (key.isValid() && !stream.isReadByCaller()) {
                 stream.setLeftToCallers(false);

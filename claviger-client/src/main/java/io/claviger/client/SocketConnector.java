@@ -213,16 +213,11 @@ final class SocketConnector implements Connector {
         return sharing.isShared();
     }
 
-    /** Returns whether a single thread waits, which reads the socket itself or is about to. */
-    boolean isReadByCaller() {
-        return sharing.isReadByCaller();
-    }
-
     // ------------------------------------------------------------------------------------------ connections
 
     @Override
     public Stream open(ServerAddress server, Listener listener) {
-        SocketStream stream = new SocketStream(this, server, listener);
+        SocketStream stream = new SocketStream(this::execute, sharing, server, listener);
         current = stream;
         // Host name lookup and TLS handshake may take long. The executor of the callbacks is no alternative: all its
         // threads may be waiting for this connection.

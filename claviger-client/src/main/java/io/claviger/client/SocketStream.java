@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * A socket connection to a server. Frames are sent on the client's loop. At any time, at most one thread is the reader. It reads the socket
  * and queues the received frames for the loop.
  */
-final class SocketStream implements Connector.Stream {
+final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     private static final int INITIAL_INPUT_BYTES = 4 * 1024;
 
     /** After this end is closed, the socket is still read for this long, so that frames sent before arrive. */
@@ -36,7 +37,8 @@ final class SocketStream implements Connector.Stream {
     private static final Map<String, Integer> KEEP_ALIVE =
             Map.of("TCP_KEEPIDLE", 30, "TCP_KEEPINTERVAL", 10, "TCP_KEEPCOUNT", 3);
 
-    private final SocketConnector connector;
+    private final Executor loop;
+    private final SocketSharing sharing;
     private final ServerAddress server;
     private final Connector.Listener listener;
     private final AtomicReference<@Nullable Reader> reader = new AtomicReference<>();
@@ -72,8 +74,9 @@ final class SocketStream implements Connector.Stream {
         }
     }
 
-    SocketStream(SocketConnector connector, ServerAddress server, Connector.Listener listener) {
-        this.connector = connector;
+    SocketStream(Executor loop, SocketSharing sharing, ServerAddress server, Connector.Listener listener) {
+        this.loop = loop;
+        this.sharing = sharing;
         this.server = server;
         this.listener = listener;
         unsent.add(ByteBuffer.wrap(new byte[] {(byte) Protocol.FIRST_BYTE, Protocol.VERSION}));
@@ -101,7 +104,7 @@ final class SocketStream implements Connector.Stream {
             transport = made;
             // Before anything is sent, so that the reader can watch for room in the socket.
             BackgroundThread.instance().add(this, opened);
-            connector.execute(this::sendUnsent);
+            loop.execute(this::sendUnsent);
         } catch (IOException | RuntimeException failed) {
             end(ConnectionErrors.whileConnecting(server, failed));
         }
@@ -188,7 +191,7 @@ final class SocketStream implements Connector.Stream {
             long waitedNanos = 0;
             while (!future.isDone()
                     && !ended
-                    && !connector.isShared()
+                    && !sharing.isShared()
                     && !me.thread().isInterrupted()
                     && waitedNanos < limitNanos) {
                 if (waitedNanos >= polling.allowedNanos()) {
@@ -207,7 +210,7 @@ final class SocketStream implements Connector.Stream {
         } finally {
             reader.set(null);
             // The time is read after the end, as isReadForLong() requires.
-            if (connector.isShared() || me.readsForLong(System.nanoTime())) {
+            if (sharing.isShared() || me.readsForLong(System.nanoTime())) {
                 BackgroundThread.instance().readAgain(this);
             }
             SocketChannel open = channel;
@@ -231,8 +234,8 @@ final class SocketStream implements Connector.Stream {
         return known;
     }
 
-    /** Reads the available bytes, unless another thread is the reader. Returns whether this thread did. */
-    boolean readNow() {
+    @Override
+    public boolean readNow() {
         if (!reader.compareAndSet(null, Reader.begin())) {
             return false;
         }
@@ -262,31 +265,32 @@ final class SocketStream implements Connector.Stream {
         }
     }
 
-    /** Returns whether the background thread ignores this connection, because a calling thread reads. */
-    boolean isLeftToCallers() {
+    @Override
+    public boolean isLeftToCallers() {
         return leftToCallers;
     }
 
-    void setLeftToCallers(boolean left) {
+    @Override
+    public void setLeftToCallers(boolean left) {
         leftToCallers = left;
     }
 
-    /** Sends the remaining frames, since the socket has room again. */
-    void roomAgain() {
-        connector.execute(this::sendUnsent);
+    @Override
+    public void roomAgain() {
+        loop.execute(this::sendUnsent);
     }
 
-    /** Returns whether a calling thread has read for so long that it will call the background thread when it stops. */
-    boolean isReadForLong() {
+    @Override
+    public boolean isReadForLong() {
         // The time is read first. So the calling thread sees a later time, and comes to the same result.
         long now = System.nanoTime();
         Reader reads = reader.get();
         return reads != null && reads.readsForLong(now);
     }
 
-    /** Returns whether a calling thread reads, or is about to. */
-    boolean isReadByCaller() {
-        return reader.get() != null || connector.isReadByCaller();
+    @Override
+    public boolean isReadByCaller() {
+        return reader.get() != null || sharing.isReadByCaller();
     }
 
     private void receive() {
@@ -338,7 +342,7 @@ final class SocketStream implements Connector.Stream {
             byte[] frame = new byte[length];
             input.position(input.position() + Protocol.LENGTH_BYTES).get(frame);
             anyFrame = true;
-            connector.execute(() -> {
+            loop.execute(() -> {
                 if (!ended) {
                     listener.received(new ByteReader(frame));
                 }
@@ -366,7 +370,7 @@ final class SocketStream implements Connector.Stream {
 
     /** Ends the connection and tells the listener why. */
     private void end(Connector.Ending ending) {
-        connector.execute(() -> {
+        loop.execute(() -> {
             if (!ended) {
                 ended = true;
                 close();

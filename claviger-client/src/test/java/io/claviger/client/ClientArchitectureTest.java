@@ -12,10 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Checks that no class of the client knows the class that owns it. */
 class ClientArchitectureTest {
     /** The classes that count as a part of another one. */
-    private static final Map<String, String> PART_OF = Map.of(
-            "RemoteUri", "RemoteConfig",
-            "SocketStream", "SocketConnector",
-            "BackgroundThread", "SocketConnector");
+    private static final Map<String, String> PART_OF = Map.of("RemoteUri", "RemoteConfig");
 
     @Test
     void classesDependOnEachOtherInOneDirection() {
