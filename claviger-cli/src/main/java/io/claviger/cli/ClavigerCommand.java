@@ -1,16 +1,15 @@
 package io.claviger.cli;
 
-import io.claviger.cli.admin.BenchCommand;
-import io.claviger.cli.admin.ClusterCommand;
 import io.claviger.cli.admin.HistoryCommand;
 import io.claviger.cli.admin.LsCommand;
 import io.claviger.cli.admin.SessionsCommand;
 import io.claviger.cli.admin.ShowCommand;
 import io.claviger.cli.admin.StatusCommand;
-import io.claviger.cli.admin.TopCommand;
 import io.claviger.cli.admin.UnlockCommand;
 import io.claviger.cli.admin.WhyCommand;
+import io.claviger.cli.bench.BenchCommand;
 import io.claviger.cli.certs.CertsCommand;
+import io.claviger.cli.cluster.ClusterCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.ConnectionHelp;
@@ -34,6 +33,7 @@ import io.claviger.cli.serve.BackupCommand;
 import io.claviger.cli.serve.RestoreCommand;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.cli.table.TableCommand;
+import io.claviger.cli.top.TopCommand;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.claviger.cli;
 
 import io.claviger.cli.ldlm.LdlmLock;
+import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.Lynk;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.output.Version;
 import io.claviger.cli.process.NetworkSettings;
 import io.claviger.cli.process.Supervisor;
-import io.claviger.cli.serve.LdlmServer;
-import io.claviger.cli.serve.TcpnetlockServer;
+import io.claviger.cli.tcpnetlock.TcpnetlockServer;
 import io.claviger.cli.tcpnetlock.TnlClient;
 import io.claviger.cli.tcpnetlock.TnlDo;
 

@@ -15,7 +15,7 @@ import java.util.List;
  * Creates the output of {@code --json}. Other programs rely on the names of the fields, see docs/server.md: add fields,
  * but never rename them.
  */
-public final class AdminJson {
+final class AdminJson {
     private AdminJson() {}
 
     /** Returns a lock without its waiters. */

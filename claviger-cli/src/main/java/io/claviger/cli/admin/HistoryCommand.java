@@ -1,6 +1,7 @@
 package io.claviger.cli.admin;
 
 import com.google.gson.JsonObject;
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;

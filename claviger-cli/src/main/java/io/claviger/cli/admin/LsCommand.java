@@ -1,5 +1,6 @@
 package io.claviger.cli.admin;
 
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
@@ -48,11 +49,13 @@ public final class LsCommand extends AdminCommand {
     }
 
     /** Returns an empty table of locks for a terminal with this many columns. */
-    static Table table(int columns) {
+    /** Returns an empty table of locks. */
+    public static Table table(int columns) {
         return new Table(COLUMNS, columns);
     }
 
-    static List<String> row(Lock lock) {
+    /** Returns the row of a lock in {@link #table}. */
+    public static List<String> row(Lock lock) {
         return List.of(
                 lock.name(),
                 LockWords.holders(lock),

@@ -1,13 +1,14 @@
 package io.claviger.cli.admin;
 
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.run.LockSelection;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Report;
 import java.util.List;
@@ -33,7 +34,7 @@ abstract class OneLockCommand extends AdminCommand {
 
     @Override
     protected final int run() {
-        LockSelection.checkNames(List.of(lock));
+        LockNames.check(List.of(lock));
         try (RemoteAdmin admin = open()) {
             Optional<Report> report = admin.lock(lock);
             if (report.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.claviger.cli.admin;
 
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Command;

@@ -1,7 +1,9 @@
 package io.claviger.cli.admin;
 
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -10,7 +12,6 @@ import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.run.LockSelection;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Grants;
@@ -75,7 +76,7 @@ public final class UnlockCommand extends AdminCommand {
 
     @Override
     protected int run() throws InterruptedException {
-        LockSelection.checkNames(List.of(lock));
+        LockNames.check(List.of(lock));
         Choice choice = choice();
         try (RemoteAdmin admin = open()) {
             int count = admin.unlock(lock, choice.grants(), now ? Urgency.NOW : Urgency.WHEN_SAFE);

@@ -33,7 +33,7 @@ public final class WhyCommand extends OneLockCommand {
      *
      * @param server the option {@code --url} for the command that takes the lock back, or nothing
      */
-    static List<String> sentences(Report report, String server) {
+    public static List<String> sentences(Report report, String server) {
         Lock lock = report.lock();
         List<Claim> holders = lock.holders();
         List<String> lines = new ArrayList<>();

@@ -1,6 +1,6 @@
 /**
- * The commands that show and change the state of a server or a cluster, such as {@code claviger ls}. Start with
- * {@link io.claviger.cli.admin.AdminCommand}.
+ * The commands that show the locks, sessions and state of a server, and {@code claviger unlock}. Start with
+ * {@link io.claviger.cli.admin.LsCommand}.
  *
  * <p>Internal; may change in any release.
  */

@@ -1,10 +1,10 @@
 package io.claviger.cli.kv;
 
 import io.claviger.FencingToken;
+import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
-import io.claviger.cli.run.LockSelection;
 import io.claviger.engine.Limits;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -43,7 +43,7 @@ final class StoreConditions {
 
         /** @throws BadOptionException if the option is invalid */
         void check() {
-            grant.ifPresent(text -> LockSelection.checkNames(List.of(parts(text).group(1))));
+            grant.ifPresent(text -> LockNames.check(List.of(parts(text).group(1))));
         }
 
         private static Matcher parts(String text) {

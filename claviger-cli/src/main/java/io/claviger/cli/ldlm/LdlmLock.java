@@ -36,7 +36,7 @@ import java.util.Optional;
  */
 public final class LdlmLock {
     /** The value of the variable that stands for the default path of the socket. */
-    public static final String USUAL_SOCKET = "<platform specific>";
+    static final String USUAL_SOCKET = "<platform specific>";
 
     static final String SOCKET_VARIABLE = "LDLM_IPC_SOCKET_FILE";
 

@@ -1,6 +1,7 @@
 /**
- * {@link io.claviger.cli.ldlm.LdlmLock}, the replacement for LDLM's {@code ldlm-lock}. Its options, output and exit
- * statuses are those of the original. It uses no third-party library, so that it starts quickly.
+ * Replacements for the programs of LDLM, with the options, output and exit statuses of the originals:
+ * {@link io.claviger.cli.ldlm.LdlmServer} and {@link io.claviger.cli.ldlm.LdlmLock}. The latter loads no third-party
+ * library, so that it starts quickly.
  *
  * <p>Internal; may change in any release.
  */

@@ -4,15 +4,13 @@ import io.claviger.DistributedLock;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.MultiLock;
+import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.engine.Limits;
 import io.claviger.internal.Durations;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -42,7 +40,7 @@ public record LockSelection(
      * @throws BadOptionException if a name or a value is invalid, or two values contradict each other
      */
     static LockSelection of(List<String> names, LockingOptions options) {
-        checkNames(names);
+        LockNames.check(names);
         for (String name : names) {
             options.literal.check(name);
         }
@@ -77,31 +75,6 @@ public record LockSelection(
     /** Returns the names in quotation marks, for messages. */
     String quoted() {
         return names.stream().map(name -> "'" + TerminalText.of(name) + "'").collect(Collectors.joining(", "));
-    }
-
-    /**
-     * Checks the names of locks.
-     *
-     * @throws BadOptionException if a name is invalid, or is given twice
-     */
-    public static void checkNames(List<String> names) {
-        Set<String> seen = new HashSet<>();
-        for (String name : names) {
-            String shown = "'" + TerminalText.of(name) + "'";
-            if (name.isEmpty()) {
-                throw new BadOptionException("the name of a lock is empty");
-            }
-            if (name.indexOf('\uFFFD') >= 0) {
-                throw new BadOptionException("the locale cannot represent the name " + shown + ". Set LC_ALL=C.UTF-8");
-            }
-            if (!Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH)) {
-                throw new BadOptionException(
-                        "a name has " + name.length() + " characters. The limit is " + Limits.MAX_NAME_LENGTH);
-            }
-            if (!seen.add(name)) {
-                throw new BadOptionException("the name " + shown + " is given twice");
-            }
-        }
     }
 
     private static Optional<Duration> waitLimit(LockingOptions.Waiting options) {

@@ -44,12 +44,12 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
     }
 
     /** Switches the log to the format of the original {@code tcpnetlock_server}. */
-    static void useOriginalForm(Level level) {
+    public static void useOriginalForm(Level level) {
         install((LoggerContext) LoggerFactory.getILoggerFactory(), level, new OriginalLayout());
     }
 
     /** Switches the log to lines of JSON, in the format of the original {@code ldlm-server}. */
-    static void useJson(Level level) {
+    public static void useJson(Level level) {
         install((LoggerContext) LoggerFactory.getILoggerFactory(), level, new JsonLayout());
     }
 

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * Runs a server as a process. The JVM answers TERM, INT and HUP with its shutdown hooks. The hook of this class closes
  * the server before the JVM ends.
  */
-final class ServerProcess {
+public final class ServerProcess {
     /** If a signal arrives during the start, the shutdown waits up to this long for the start. */
     private static final Duration START_LIMIT = Duration.ofSeconds(10);
 
@@ -50,13 +50,14 @@ final class ServerProcess {
      * @param started called once the server accepts connections
      * @throws ServerStartException if it cannot start
      */
-    static void run(ServerConfig config, Consumer<ClavigerServer> started, Runnable afterSignal)
+    public static void run(ServerConfig config, Consumer<ClavigerServer> started, Runnable afterSignal)
             throws ServerStartException {
         run(config, started, () -> {}, afterSignal);
     }
 
     /** Runs a server like the other method. After a signal, {@code atSignal} runs before the server closes. */
-    static void run(ServerConfig config, Consumer<ClavigerServer> started, Runnable atSignal, Runnable afterSignal)
+    public static void run(
+            ServerConfig config, Consumer<ClavigerServer> started, Runnable atSignal, Runnable afterSignal)
             throws ServerStartException {
         ServerProcess process = new ServerProcess(atSignal, afterSignal);
         process.watchTheEnd();

@@ -1,7 +1,6 @@
 package io.claviger.cli.table;
 
 import com.google.gson.JsonObject;
-import io.claviger.cli.admin.AdminJson;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Command;
@@ -105,7 +104,7 @@ final class TableListCommand extends TableAction {
                 hidden ? "-" : entry.key());
     }
 
-    /** Writes a table as JSON. The names of the fields must not change, see {@link AdminJson}. */
+    /** Writes a table as JSON. Other programs rely on the names of the fields: add fields, but never rename them. */
     private static JsonObject json(TableEntry entry) {
         JsonObject json = new JsonObject();
         json.addProperty("name", entry.name());

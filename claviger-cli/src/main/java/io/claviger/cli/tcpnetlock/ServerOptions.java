@@ -8,7 +8,7 @@ package io.claviger.cli.tcpnetlock;
  * @param info whether to log from INFO on
  * @param debug whether to log from DEBUG on; overrides {@code info}
  */
-public record ServerOptions(String listen, int port, boolean info, boolean debug) {
+record ServerOptions(String listen, int port, boolean info, boolean debug) {
     private static final String USAGE = """
             usage: tcpnetlock_server [-h] [--listen LISTEN] [--port PORT] [--debug]
                                      [--info]
@@ -31,7 +31,7 @@ public record ServerOptions(String listen, int port, boolean info, boolean debug
      *
      * @throws UsageException if the user asks for help, or an option, a value or an argument is wrong
      */
-    public static ServerOptions parse(String... args) {
+    static ServerOptions parse(String... args) {
         ArgParser parser = new ArgParser("tcpnetlock_server", USAGE, HELP, 0)
                 .values("--listen", "--port")
                 .flags("--debug", "--info")

@@ -6,7 +6,7 @@ import java.io.PrintStream;
  * Thrown if the command line is wrong, or asks for the help text. The message is the text for the user, without a line
  * end.
  */
-public final class UsageException extends RuntimeException {
+final class UsageException extends RuntimeException {
     private static final int USAGE_ERROR = 2;
 
     private final boolean help;
@@ -31,7 +31,7 @@ public final class UsageException extends RuntimeException {
      *
      * @return the exit status: 0 after help, 2 after an error
      */
-    public int report(PrintStream out, PrintStream err) {
+    int report(PrintStream out, PrintStream err) {
         PrintStream stream = help ? out : err;
         stream.println(getMessage());
         stream.flush();

@@ -1,9 +1,9 @@
 /**
- * Replacements for the command line tools of tcpnetlock 0.1.8, under the same names. Options, environment, texts and
- * exit statuses are those of the originals, except for their known bugs. The package uses only the JDK, so that the
- * tools start quickly.
+ * Replacements for the programs of tcpnetlock 0.1.8, under the same names. Options, environment, texts and exit statuses
+ * are those of the originals, except for their known bugs.
  *
- * <p>The entry points are {@link TnlDo}, {@link TnlClient} and {@link ServerOptions}. The other classes support them.
+ * <p>The entry points are {@link TcpnetlockServer}, {@link TnlDo} and {@link TnlClient}. The last two load no third-party
+ * library, so that they start quickly.
  *
  * <p>Internal; may change in any release.
  */

@@ -130,33 +130,8 @@ class ListingTest {
     }
 
     @Test
-    void topSortsFiltersAndSelects() {
-        Claim holder = claim("batch-1 pid 77 claviger run export.py", false, false);
-        TopList list = new TopList();
-        list.use(List.of(named("a", 0, holder), named("b", 7), named("c", 2, holder)));
-        assertThat(list.shown()).extracting(Lock::name).containsExactly("b", "c", "a");
-        list.press(TopKeys.DOWN);
-        list.press('s');
-        assertThat(list.shown()).extracting(Lock::name).containsExactly("a", "c", "b");
-        assertThat(list.selectedLock()).map(Lock::name).contains("c");
-        "/batch".chars().forEach(list::press);
-        assertThat(list.isTyping()).isTrue();
-        list.press(TopKeys.ENTER);
-        assertThat(list.shown()).extracting(Lock::name).containsExactly("a", "c");
-        list.use(List.of());
-        assertThat(list.selectedLock()).isEmpty();
-        list.press(TopKeys.ESCAPE);
-        list.use(List.of(named("d", 0)));
-        assertThat(list.selectedLock()).map(Lock::name).contains("d");
-    }
-
-    @Test
     void whatTopDrawsHasAFormInAscii() {
         assertThat(TerminalText.ascii("a ▁█░… é日")).isEqualTo("a _#.~ ???");
-    }
-
-    private static Lock named(String name, int waiting, Claim... holders) {
-        return new Lock(name, 1, 0, List.of(holders), List.of(), waiting);
     }
 
     private static Lock lock(int capacity, int available, int waiting, Claim... holders) {

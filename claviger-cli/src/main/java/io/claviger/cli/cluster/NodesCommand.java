@@ -1,6 +1,7 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.cluster;
 
 import io.claviger.RejectedException;
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Table.Align;

@@ -1,4 +1,4 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.top;
 
 import java.io.FileInputStream;
 import java.io.IOException;

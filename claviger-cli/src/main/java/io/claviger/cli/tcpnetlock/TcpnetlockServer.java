@@ -1,10 +1,10 @@
-package io.claviger.cli.serve;
+package io.claviger.cli.tcpnetlock;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.output.Version;
-import io.claviger.cli.tcpnetlock.ServerOptions;
-import io.claviger.cli.tcpnetlock.UsageException;
+import io.claviger.cli.serve.ServerLogging;
+import io.claviger.cli.serve.ServerProcess;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;

@@ -1,4 +1,4 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.bench;
 
 import java.util.Arrays;
 import java.util.Collection;

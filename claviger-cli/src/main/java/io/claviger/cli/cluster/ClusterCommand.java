@@ -1,4 +1,4 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.GroupCommand;
 import io.claviger.cli.options.Command;

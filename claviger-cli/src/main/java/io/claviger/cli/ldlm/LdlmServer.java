@@ -1,8 +1,10 @@
-package io.claviger.cli.serve;
+package io.claviger.cli.ldlm;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.cli.serve.ServerLogging;
+import io.claviger.cli.serve.ServerProcess;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;

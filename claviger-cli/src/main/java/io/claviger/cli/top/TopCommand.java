@@ -1,14 +1,14 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.top;
 
 import io.claviger.UnavailableException;
-import io.claviger.cli.admin.TopView.Line;
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.Terminal.Size;
-import io.claviger.cli.process.Signals;
+import io.claviger.cli.top.TopView.Line;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.Durations;
 import java.time.Duration;
@@ -34,23 +34,6 @@ public final class TopCommand extends AdminCommand {
 
     @Option(name = "--once", description = "print one view and end")
     private boolean once;
-
-    /**
-     * Ends the pause between two views early.
-     *
-     * @param status the exit status to end with; empty = do not end
-     * @param look whether the view needs new data
-     */
-    record Wake(Optional<Integer> status, boolean look) {
-        static final Wake LOOK = new Wake(Optional.empty(), true);
-        static final Wake REDRAW = new Wake(Optional.empty(), false);
-        static final Wake QUIT = new Wake(Optional.of(0), false);
-
-        static Wake of(Signals.Kind signal) {
-            // Ctrl-C is a normal way to quit, like the key q.
-            return signal == Signals.Kind.INT ? QUIT : new Wake(Optional.of(signal.status()), false);
-        }
-    }
 
     TopCommand(CliContext context) {
         super(context);

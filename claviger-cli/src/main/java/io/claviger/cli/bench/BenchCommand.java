@@ -1,9 +1,10 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.bench;
 
 import com.google.gson.JsonObject;
 import io.claviger.LockClient;
-import io.claviger.cli.admin.BenchLoad.Result;
-import io.claviger.cli.admin.BenchLoad.Times;
+import io.claviger.cli.bench.BenchLoad.Result;
+import io.claviger.cli.bench.BenchLoad.Times;
+import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.JsonOption;

@@ -1,25 +1,20 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.command;
 
-import io.claviger.cli.command.CliCommand;
-import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ClientOpener;
-import io.claviger.cli.command.Connection;
-import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.ShellWords;
 
 /** Base class of the commands that inspect or administer a server. */
-abstract class AdminCommand extends CliCommand {
+public abstract class AdminCommand extends CliCommand {
     @OptionGroup
-    final ConnectionOptions connection = new ConnectionOptions();
+    protected final ConnectionOptions connection = new ConnectionOptions();
 
-    AdminCommand(CliContext context) {
+    protected AdminCommand(CliContext context) {
         super(context);
     }
 
     /** Connects to the server. <b>Blocks</b> until it answers. */
-    final RemoteAdmin open() {
+    protected final RemoteAdmin open() {
         return ClientOpener.openAdmin(Connection.of(connection, name()));
     }
 
@@ -27,7 +22,7 @@ abstract class AdminCommand extends CliCommand {
      * Returns the option that names the server, for a printed command. It is empty if the user has not given it. The query of the URL is left
      * out, because it may contain a password.
      */
-    final String serverOption() {
+    protected final String serverOption() {
         boolean given = spec.commandLine().getParseResult().hasMatchedOption("--url");
         String url = Connection.of(connection, name()).url().replaceFirst("\\?.*", "");
         return given ? " --url " + ShellWords.word(url) : "";

@@ -1,10 +1,10 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.top;
 
-import io.claviger.cli.admin.TopView.Line;
-import io.claviger.cli.admin.TopView.Part;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
+import io.claviger.cli.top.TopView.Line;
+import io.claviger.cli.top.TopView.Part;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;

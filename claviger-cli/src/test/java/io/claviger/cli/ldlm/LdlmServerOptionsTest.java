@@ -1,4 +1,4 @@
-package io.claviger.cli.serve;
+package io.claviger.cli.ldlm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,6 +1,5 @@
-package io.claviger.cli.serve;
+package io.claviger.cli.ldlm;
 
-import io.claviger.cli.ldlm.LdlmLock;
 import io.claviger.cli.options.AttachedFlag;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ConfigFile;

@@ -1,4 +1,4 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.bench;
 
 import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;

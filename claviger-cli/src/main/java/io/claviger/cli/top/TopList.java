@@ -1,4 +1,4 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.top;
 
 import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteAdmin.Claim;

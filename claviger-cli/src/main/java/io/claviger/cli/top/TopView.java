@@ -1,6 +1,7 @@
-package io.claviger.cli.admin;
+package io.claviger.cli.top;
 
-import io.claviger.cli.admin.TopCommand.Wake;
+import io.claviger.cli.admin.LsCommand;
+import io.claviger.cli.admin.WhyCommand;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Terminal.Size;

@@ -1,0 +1,38 @@
+package io.claviger.cli.command;
+
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.engine.Limits;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** The rules for the names of locks on the command line. */
+public final class LockNames {
+    private LockNames() {}
+
+    /**
+     * Checks the names of locks.
+     *
+     * @throws BadOptionException if a name is invalid, or is given twice
+     */
+    public static void check(List<String> names) {
+        Set<String> seen = new HashSet<>();
+        for (String name : names) {
+            String shown = "'" + TerminalText.of(name) + "'";
+            if (name.isEmpty()) {
+                throw new BadOptionException("the name of a lock is empty");
+            }
+            if (name.indexOf('\uFFFD') >= 0) {
+                throw new BadOptionException("the locale cannot represent the name " + shown + ". Set LC_ALL=C.UTF-8");
+            }
+            if (!Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH)) {
+                throw new BadOptionException(
+                        "a name has " + name.length() + " characters. The limit is " + Limits.MAX_NAME_LENGTH);
+            }
+            if (!seen.add(name)) {
+                throw new BadOptionException("the name " + shown + " is given twice");
+            }
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.cli.top;
+
+import org.jspecify.annotations.NullMarked;
