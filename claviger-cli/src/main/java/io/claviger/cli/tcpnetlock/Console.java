@@ -42,6 +42,11 @@ final class Console {
         line("ERROR:" + logger + ":" + message);
     }
 
+    /** Warns that the server has not confirmed the release of a lock. */
+    void unconfirmedRelease(String lockName, String problem) {
+        line("WARNING: the release of the lock '" + lockName + "' was not confirmed: " + problem);
+    }
+
     /** Prints a plain line, regardless of the level. */
     void line(String text) {
         err.println(text);

@@ -5,7 +5,6 @@ import io.claviger.cli.process.Signals;
 import java.io.PrintStream;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * {@code tcpnetlock_client}: takes a lock, prints {@code ok}, and holds the lock until a signal arrives or the server
@@ -42,25 +41,11 @@ public final class TnlClient {
 
     /** Runs the tool and ends the JVM with its exit status. */
     public static void main(String[] args) {
-        BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-        int status;
-        try {
-            Signals.handle(kind -> events.add(new Event.Signalled(kind)));
-            status = run(args, System.getenv(), System.out, System.err, events);
-        } catch (InterruptedException | RuntimeException e) {
-            System.err.println("ERROR: tcpnetlock_client failed: " + e);
-            status = UNEXPECTED;
-        }
-        System.exit(status);
+        Tool.runAndExit(TnlClient::execute, "tcpnetlock_client", UNEXPECTED, args);
     }
 
-    /**
-     * Runs the tool without ending the JVM.
-     *
-     * @param events the queue of events; the caller adds signals, and the tool adds all other events
-     * @return the exit status
-     */
-    static int run(
+    /** See {@link Tool#execute}. */
+    static int execute(
             String[] args,
             Map<String, String> environment,
             PrintStream out,
@@ -68,12 +53,7 @@ public final class TnlClient {
             BlockingQueue<Event> events)
             throws InterruptedException {
         ArgParser parser = ClientOptions.parser();
-        ClientOptions options;
-        try {
-            options = ClientOptions.of(parser.parse(args), environment);
-        } catch (UsageException e) {
-            return e.report(out, err);
-        }
+        ClientOptions options = ClientOptions.of(parser.parse(args), environment);
         Console console = Console.of(err, "tcpnetlock.cli.tnl_client", parser);
         if (!Names.isLockName(options.lockName())) {
             console.line("Lock name is invalid: '" + OneLine.of(options.lockName()) + "'");
@@ -129,9 +109,7 @@ public final class TnlClient {
             while (true) {
                 Event event = events.take();
                 if (event instanceof Event.Signalled signalled) {
-                    lock.release()
-                            .ifPresent(problem -> console.line("WARNING: the release of the lock '" + options.lockName()
-                                    + "' was not confirmed: " + problem));
+                    lock.release().ifPresent(problem -> console.unconfirmedRelease(options.lockName(), problem));
                     return signalled(signalled.signal());
                 }
                 if (event instanceof Event.Lost lost) {

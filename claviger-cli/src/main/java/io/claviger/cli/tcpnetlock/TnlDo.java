@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -50,25 +49,11 @@ public final class TnlDo {
 
     /** Runs the tool and ends the JVM with its exit status. */
     public static void main(String[] args) {
-        BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-        int status;
-        try {
-            Signals.handle(kind -> events.add(new Event.Signalled(kind)));
-            status = run(args, System.getenv(), System.out, System.err, events);
-        } catch (InterruptedException | RuntimeException e) {
-            System.err.println("ERROR: tcpnetlock_do failed: " + e);
-            status = NO_SERVER;
-        }
-        System.exit(status);
+        Tool.runAndExit(TnlDo::execute, "tcpnetlock_do", NO_SERVER, args);
     }
 
-    /**
-     * Runs the tool without ending the JVM. The command gets the streams of the JVM, not {@code out} and {@code err}.
-     *
-     * @param events the queue of events; the caller adds signals, and the tool adds all other events
-     * @return the exit status
-     */
-    static int run(
+    /** See {@link Tool#execute}. */
+    static int execute(
             String[] args,
             Map<String, String> environment,
             PrintStream out,
@@ -76,12 +61,7 @@ public final class TnlDo {
             BlockingQueue<Event> events)
             throws InterruptedException {
         ArgParser parser = DoOptions.parser();
-        DoOptions options;
-        try {
-            options = DoOptions.of(parser.parse(args), environment);
-        } catch (UsageException e) {
-            return e.report(out, err);
-        }
+        DoOptions options = DoOptions.of(parser.parse(args), environment);
         Console console = Console.of(err, "tcpnetlock.cli.tnl_do", parser);
         return new TnlDo(options, Optional.ofNullable(environment.get("PATH")), console, events).acquireAndRun();
     }
@@ -142,9 +122,7 @@ public final class TnlDo {
                     + OneLine.of(options.command().toString()) + "'");
             CommandRun.Outcome outcome = runCommand();
             if (outcome.held()) {
-                lock.release()
-                        .ifPresent(problem -> console.line("WARNING: the release of the lock '" + options.lockName()
-                                + "' was not confirmed: " + problem));
+                lock.release().ifPresent(problem -> console.unconfirmedRelease(options.lockName(), problem));
             }
             return outcome.status();
         }

@@ -13,39 +13,29 @@ import java.util.concurrent.LinkedBlockingQueue;
  * this JVM.
  */
 record InJvm(int status, String out, String err) {
-    private interface Entry {
-        int run(
-                String[] args,
-                Map<String, String> environment,
-                PrintStream out,
-                PrintStream err,
-                BlockingQueue<Event> events)
-                throws InterruptedException;
-    }
-
     static InJvm tnlDo(Map<String, String> environment, String... args) throws InterruptedException {
-        return run(TnlDo::run, new LinkedBlockingQueue<>(), environment, args);
+        return run(TnlDo::execute, new LinkedBlockingQueue<>(), environment, args);
     }
 
     static InJvm tnlDo(BlockingQueue<Event> events, String... args) throws InterruptedException {
-        return run(TnlDo::run, events, Map.of(), args);
+        return run(TnlDo::execute, events, Map.of(), args);
     }
 
     static InJvm tnlClient(Map<String, String> environment, String... args) throws InterruptedException {
-        return run(TnlClient::run, new LinkedBlockingQueue<>(), environment, args);
+        return run(TnlClient::execute, new LinkedBlockingQueue<>(), environment, args);
     }
 
     static InJvm tnlClient(BlockingQueue<Event> events, String... args) throws InterruptedException {
-        return run(TnlClient::run, events, Map.of(), args);
+        return run(TnlClient::execute, events, Map.of(), args);
     }
 
-    private static InJvm run(Entry entry, BlockingQueue<Event> events, Map<String, String> environment, String... args)
+    private static InJvm run(Tool tool, BlockingQueue<Event> events, Map<String, String> environment, String... args)
             throws InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         Map<String, String> complete = new HashMap<>(environment);
         complete.putIfAbsent("PATH", System.getenv("PATH"));
-        int status = entry.run(
+        int status = tool.run(
                 args,
                 complete,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
