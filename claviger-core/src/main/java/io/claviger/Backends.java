@@ -1,6 +1,8 @@
 package io.claviger;
 
+import io.claviger.internal.Reasons;
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.UrlFailure;
 import io.claviger.spi.LockBackendProvider;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
@@ -19,10 +21,12 @@ final class Backends {
                 .forEach(provider -> providers.put(provider.scheme(), provider));
         LockBackendProvider provider = colon < 0 ? null : providers.get(uri.substring(0, colon));
         if (provider == null) {
-            throw new IllegalArgumentException("no backend for " + StrayCharacters.quoted(uri)
-                    + ". Expected claviger://HOST (needs the artifact claviger-client),"
-                    + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
-                    + String.join(", ", providers.keySet()));
+            throw Reasons.attach(
+                    new IllegalArgumentException("no backend for " + StrayCharacters.quoted(uri)
+                            + ". Expected claviger://HOST (needs the artifact claviger-client),"
+                            + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
+                            + String.join(", ", providers.keySet())),
+                    UrlFailure.UNKNOWN_SCHEME);
         }
         return new BackendClient(provider.open(uri.substring(colon + 1)));
     }

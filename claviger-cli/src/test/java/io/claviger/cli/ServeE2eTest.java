@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -216,7 +217,10 @@ class ServeE2eTest {
     void cannotStart_isOneClearLine() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String port = String.valueOf(taken.getLocalPort());
-            assertRefused(serve("--text-port", port).await(), 1, port, "in use");
+            assertRefused(serve("--text-port", port).await(), 1, port, "in use", "another port: --text-port");
+            for (String option : List.of("--grpc-port", "--http-port")) {
+                assertRefused(serve("--text-port=0", option, port).await(), 1, port, "another port: " + option);
+            }
         }
         assertRefused(serve("--listen", UnknownHost.NAME).await(), 1, UnknownHost.NAME, "unknown host");
     }

@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.Console;
@@ -11,6 +12,7 @@ import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.metrics.MeasuredSequencer;
 import io.claviger.server.net.BindFailure;
 import io.claviger.server.net.Front;
+import io.claviger.server.net.Protocol;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -180,7 +182,7 @@ final class Fronts implements Service {
         } catch (UnknownHostException unknown) {
             throw new ServerStartException(Reason.UNKNOWN_HOST, cannot + "unknown host", unknown);
         } catch (IOException failed) {
-            throw startFailure(cannot, failed);
+            throw Reasons.attach(startFailure(cannot, failed), Protocol.named(front));
         }
     }
 

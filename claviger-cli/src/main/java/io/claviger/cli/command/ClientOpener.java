@@ -8,6 +8,8 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.Durations;
 import io.claviger.internal.Passwords;
+import io.claviger.internal.Reasons;
+import io.claviger.internal.UrlFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -39,8 +41,7 @@ public final class ClientOpener implements Connection.Opener {
             try {
                 return LockClient.connect(url);
             } catch (IllegalArgumentException e) {
-                boolean isUnknownScheme = String.valueOf(e.getMessage()).startsWith("no backend");
-                throw isUnknownScheme
+                throw Reasons.has(e, UrlFailure.UNKNOWN_SCHEME)
                         ? notAServer(connection, ", claviger+unix:/PATH for a socket, or dynamodb:TABLE")
                         : badUrl(connection, "is not a URL of locks: " + e.getMessage());
             }

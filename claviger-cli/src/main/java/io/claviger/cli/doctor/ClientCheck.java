@@ -14,6 +14,7 @@ import io.claviger.client.CommandExit;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.wire.HistoryEvent;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -89,21 +90,19 @@ final class ClientCheck {
             }
             return true;
         } catch (ClavigerException | IllegalArgumentException failed) {
-            String problem = String.valueOf(failed.getMessage());
-            findings.fault(problem + remedy(problem));
+            findings.fault(failed.getMessage() + remedy(ConnectFailure.of(failed)));
             return false;
         }
     }
 
     /** Returns what to do about a failed connection, if the message of the client does not say it. */
-    private static String remedy(String problem) {
-        if (problem.contains("password")) {
-            return ". Copy the password file from the server, and name it in client.yaml: password-file";
-        }
-        if (problem.contains("unknown host")) {
-            return ". Correct url in client.yaml, or add the name to /etc/hosts";
-        }
-        return problem.contains("not trusted") ? ". Copy ca.pem from the server" : "";
+    private static String remedy(ConnectFailure failure) {
+        return switch (failure) {
+            case PASSWORD -> ". Copy the password file from the server, and name it in client.yaml: password-file";
+            case UNKNOWN_HOST -> ". Correct url in client.yaml, or add the name to /etc/hosts";
+            case UNTRUSTED_CERTIFICATE -> ". Copy ca.pem from the server";
+            case CONNECTION_REFUSED, OTHER -> "";
+        };
     }
 
     /** Asks a server for its state. A node of a cluster closes its connections when another one begins to lead. */

@@ -2,6 +2,7 @@ package io.claviger.cli.doctor;
 
 import io.claviger.ServerAddress;
 import io.claviger.cli.output.LockWords;
+import io.claviger.internal.SystemError;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
 import io.claviger.server.ServerConfig;
@@ -122,14 +123,13 @@ final class ServerCheck {
                 socket.bind(new InetSocketAddress(address.host(), address.port()));
                 findings.ok("The server can listen on " + address);
             } catch (IOException failed) {
-                String problem = String.valueOf(failed.getMessage());
-                if (problem.contains("assign")) {
+                if (SystemError.of(failed) == SystemError.ADDRESS_NOT_AVAILABLE) {
                     findings.fault(
                             address.host() + " is no address of this host. Correct listen in the configuration.");
                     return;
                 }
                 if (!isRunning()) {
-                    findings.fault("The server cannot listen on " + address + ": " + problem
+                    findings.fault("The server cannot listen on " + address + ": " + failed.getMessage()
                             + ". Stop the program that uses this port, or choose another port.");
                 }
             }

@@ -10,6 +10,7 @@ import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.SystemError;
 import io.claviger.kv.Entry;
 import java.io.IOException;
 
@@ -27,9 +28,6 @@ import java.io.IOException;
         description = "The value is printed byte for byte. Only on a terminal, a line end follows.",
         footer = StoreCommand.EXIT_STATUS)
 final class KvGetCommand extends StoreCommand {
-    /** The system's message if the reader of a pipe has closed it, as {@code head} does. */
-    private static final String CLOSED_PIPE = "Broken pipe";
-
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
@@ -66,11 +64,11 @@ final class KvGetCommand extends StoreCommand {
             context.out().flush();
             return 0;
         } catch (IOException e) {
-            String why = String.valueOf(e.getMessage());
-            if (why.contains(CLOSED_PIPE)) {
+            if (SystemError.of(e) == SystemError.BROKEN_PIPE) {
                 throw new Table.OutputClosedException();
             }
-            complain("the value cannot be written to standard output: " + TerminalText.of(why));
+            complain("the value cannot be written to standard output: "
+                    + TerminalText.of(String.valueOf(e.getMessage())));
             return ExitCodes.NO_SERVER;
         }
     }

@@ -11,6 +11,7 @@ import io.claviger.client.RemoteAdmin.LockPage;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.FileNames;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.SocketConfig;
@@ -219,8 +220,9 @@ public final class LdlmLock {
         if (!Files.exists(Path.of(socket), LinkOption.NOFOLLOW_LINKS)) {
             return "no such file or directory";
         }
-        String message = String.valueOf(failed.getMessage());
-        return message.contains("refuses connections") ? "connection refused" : message.toLowerCase(Locale.ROOT);
+        return ConnectFailure.of(failed) == ConnectFailure.CONNECTION_REFUSED
+                ? "connection refused"
+                : String.valueOf(failed.getMessage()).toLowerCase(Locale.ROOT);
     }
 
     private void line(String text) {

@@ -1,6 +1,5 @@
 package io.claviger.cli.run;
 
-import io.claviger.DeadlockException;
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
@@ -17,7 +16,9 @@ import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.CommandExit;
+import io.claviger.engine.Rejection;
 import io.claviger.internal.Durations;
+import io.claviger.internal.Reasons;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -229,8 +230,7 @@ final class Holder implements AutoCloseable {
         }
         String message = TerminalText.of(String.valueOf(failure.getMessage()));
         if (client != null && failure instanceof RejectedException) {
-            boolean otherKind =
-                    selection.isPlain() && !(failure instanceof DeadlockException) && message.contains("capacity");
+            boolean otherKind = selection.isPlain() && Reasons.has(failure, Rejection.CAPACITY_MISMATCH);
             say.accept(message
                     + (otherKind
                             ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore"

@@ -9,12 +9,14 @@ import io.claviger.cli.options.FileOptions;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.Reasons;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.SocketConfig;
+import io.claviger.server.net.Protocol;
 import io.claviger.server.security.Security;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -148,9 +150,9 @@ public final class ServeCommand extends CliCommand {
         if (failed.reason() != ServerStartException.Reason.ADDRESS_IN_USE) {
             return "";
         }
-        String message = String.valueOf(failed.getMessage());
-        String option =
-                message.contains("gRPC") ? "--grpc-port" : message.contains("HTTP") ? "--http-port" : "--text-port";
+        String option = Reasons.has(failed, Protocol.GRPC)
+                ? "--grpc-port"
+                : Reasons.has(failed, Protocol.HTTP) ? "--http-port" : "--text-port";
         return ". Is a server running already? To use another port: " + option;
     }
 

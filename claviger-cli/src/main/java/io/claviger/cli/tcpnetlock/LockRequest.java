@@ -1,12 +1,11 @@
 package io.claviger.cli.tcpnetlock;
 
 import io.claviger.cli.process.OneLine;
+import io.claviger.internal.SystemError;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -76,8 +75,7 @@ record LockRequest(Endpoint server, String lockName) {
 
     private static Answer unreachable(IOException e) {
         String message = String.valueOf(e.getMessage());
-        // The JDK throws a ConnectException for several errors of connect(2). Only the message tells them apart.
-        if (e instanceof ConnectException && message.toLowerCase(Locale.ROOT).contains("refused")) {
+        if (SystemError.of(e) == SystemError.CONNECTION_REFUSED) {
             return new ConnectionRefused();
         }
         if (e instanceof UnknownHostException) {
