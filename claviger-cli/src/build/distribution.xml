@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Makes the distribution: the jars, the launcher and the class archives. Maven calls it, with its properties. -->
+<!-- Makes the distribution: the jars, the launcher and the CDS archives. Maven calls it, with its properties. -->
 <project default="distribution">
   <union id="jars">
     <restrict>
@@ -15,7 +15,7 @@
   <!-- The build writes this file last. -->
   <property name="completion" value="${distribution}/share/claviger-completion.bash"/>
 
-  <!-- The class archives take half a minute, so a distribution stays while its inputs and its files are the same. -->
+  <!-- The CDS archives take half a minute, so a distribution stays while its inputs and its files are the same. -->
   <target name="compare">
     <!-- A checksum, because another jar with an older time would go unnoticed.
          One file, because Ant would write a checksum beside each of several. -->

@@ -277,16 +277,16 @@ class AdminCommandsTest {
                 .isEqualTo(new Result(1, "", "claviger unlock: n is in use, but no holder has the token 17\n"));
         Result done = run("unlock", "n", "--token", String.valueOf(lease.token().value()));
         assertThat(done.out())
-                .isEqualTo("took n back from 1 holder. It is free when the holder confirms, or when its lease ends\n");
+                .isEqualTo("revoked n from 1 holder. It is free when the holder confirms, or when its lease ends\n");
         assertThat(lost.get()).hasToString("REVOKED");
         assertThat(run("unlock", "n", "--all", "--wait", "200ms").status()).isEqualTo(1);
         lease.close();
         Lease willing = client.lock("n").acquire();
         willing.onLost(reason -> willing.close());
         assertThat(run("unlock", "n", "--all", "--wait", "1m"))
-                .isEqualTo(new Result(0, "took n back from 1 holder. It is free now\n", ""));
+                .isEqualTo(new Result(0, "revoked n from 1 holder. It is free now\n", ""));
         Lease again = client.lock("n").acquire();
-        assertThat(run("unlock", "n", "--all", "--now").out()).isEqualTo("took n back from 1 holder. It is free now\n");
+        assertThat(run("unlock", "n", "--all", "--now").out()).isEqualTo("revoked n from 1 holder. It is free now\n");
         again.close();
         assertThat(run("unlock", "n", "--all")).isEqualTo(new Result(1, "", "claviger unlock: n is free already\n"));
     }
@@ -298,12 +298,12 @@ class AdminCommandsTest {
             assertThat(ldlm.tryLock("l").getLocked()).isTrue();
             Result done = run("unlock", "l", "--all");
             assertThat(done.status()).isZero();
-            assertThat(done.out()).startsWith("took l back from 1 holder. It is free when");
+            assertThat(done.out()).startsWith("revoked l from 1 holder. It is free when");
             assertThat(done.err())
                     .startsWith("claviger unlock: a client of LDLM holds the lock and cannot be told. ")
                     .hasLineCount(1);
             assertThat(run("unlock", "l", "--all", "--now"))
-                    .isEqualTo(new Result(0, "took l back from 1 holder. It is free now\n", ""));
+                    .isEqualTo(new Result(0, "revoked l from 1 holder. It is free now\n", ""));
             ldlm.tryLock(TryLockRequest.newBuilder()
                     .setName("timed")
                     .setLockTimeoutSeconds(60)
@@ -345,7 +345,7 @@ class AdminCommandsTest {
                             "version      ",
                             "durability   volatile",
                             "locks        1 in use\n",
-                            "front text   127.0.0.1:");
+                            "listener     text 127.0.0.1:");
             assertThat(json("status", "--json"))
                     .containsEntry("durability", "volatile")
                     .containsEntry("locks", 1)

@@ -52,6 +52,6 @@ class CertsCommandTest {
         assertThat(validity("server.pem")).isEqualTo(Duration.ofDays(825));
         certs(0, "renew --days 1");
         assertThat(validity("server.pem")).isEqualTo(Duration.ofDays(1));
-        assertThat(certs(2, "renew --days 3651")).contains("3650 days for which the authority is valid");
+        assertThat(certs(2, "renew --days 3651")).contains("3650 days for which the CA is valid");
     }
 }

@@ -123,7 +123,7 @@ class DoctorTest {
             InJvm doctor = run("doctor");
             assertThat(doctor.status()).as(doctor.out() + doctor.err()).isZero();
             assertThat(doctor.out())
-                    .contains("answers. Version", "A lock was granted", "The clock agrees", "certificate", "disk");
+                    .contains("responds. Version", "A lock was granted", "The clock agrees", "certificate", "disk");
         }
     }
 

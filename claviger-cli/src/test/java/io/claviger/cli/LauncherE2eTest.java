@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LauncherE2eTest {
     private static final Path HOME = Path.of(System.getProperty("claviger.distribution"));
 
-    /** Limit for the creation of the class archive, which starts a dozen programs. */
+    /** Limit for the creation of the CDS archive, which starts a dozen programs. */
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     @TempDir

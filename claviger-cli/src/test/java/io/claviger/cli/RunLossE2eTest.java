@@ -73,7 +73,7 @@ class RunLossE2eTest {
 
     @ParameterizedTest
     @CsvSource({
-        "REVOKED, an administrator took it back",
+        "REVOKED, an administrator revoked it",
         "RELEASED, someone else who knew its key released it",
         "SESSION_LOST, the server does not know the session any more"
     })
@@ -152,9 +152,9 @@ class RunLossE2eTest {
         InJvm run = run(locks, "touch " + directory.resolve("ran"), "--grace=5s");
         assertThat(run.status()).isEqualTo(122);
         assertThat(run.err()).isEqualTo("""
-                        claviger run: the server did not answer in time. Asking for 'n' again
-                        claviger run: the server did not answer in time. Asking for 'n' again
-                        claviger run: the server did not answer in time, 3 times in a row. Giving up
+                        claviger run: the server did not respond in time. Asking for 'n' again
+                        claviger run: the server did not respond in time. Asking for 'n' again
+                        claviger run: the server did not respond in time, 3 times in a row. Giving up
                         """);
         assertThat(directory.resolve("ran")).doesNotExist();
     }
@@ -221,7 +221,7 @@ class RunLossE2eTest {
         ToolProcess.until("it holds", () -> hold.out().equals("held n token 1\n"));
         locks.lose(LossReason.REVOKED);
         assertThat(hold.status()).isEqualTo(122);
-        assertThat(hold.err()).isEqualTo("claviger hold: lost 'n' (an administrator took it back)\n");
+        assertThat(hold.err()).isEqualTo("claviger hold: lost 'n' (an administrator revoked it)\n");
         assertThat(locks.allReleased()).isTrue();
     }
 }

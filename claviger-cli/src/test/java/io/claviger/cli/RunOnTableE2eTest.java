@@ -209,7 +209,7 @@ class RunOnTableE2eTest {
         assertThat(here("dynamodb:" + table + "?zone=1", "run", "n", "--", "true")
                         .err())
                 .startsWith("claviger run: --url 'dynamodb:" + table
-                        + "?zone=1' is not a URL of locks: 'zone' is no option of a table; there are region,")
+                        + "?zone=1' is not a valid URL: 'zone' is no option of a table; there are region,")
                 .hasLineCount(1);
     }
 

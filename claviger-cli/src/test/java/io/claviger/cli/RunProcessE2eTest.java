@@ -140,7 +140,7 @@ class RunProcessE2eTest {
             hold.untilOutput("held n token 1\n");
             Files.createFile(file("revoke"));
             assertThat(hold.status()).isEqualTo(122);
-            assertThat(hold.err()).isEqualTo("claviger hold: lost 'n' (an administrator took it back)\n");
+            assertThat(hold.err()).isEqualTo("claviger hold: lost 'n' (an administrator revoked it)\n");
         }
     }
 

@@ -57,7 +57,7 @@ public final class ShowCommand extends OneLockCommand {
     }
 
     private static List<String> holderRow(Lock lock, Claim holder) {
-        String mark = holder.revoked() ? " (taken back)" : holder.kept() ? " (ended, --at-least)" : "";
+        String mark = holder.revoked() ? " (revoked)" : holder.kept() ? " (ended, --at-least)" : "";
         return List.of(
                 LockWords.who(lock, holder) + mark,
                 LockWords.age(holder.age()),

@@ -47,8 +47,9 @@ public final class StatusCommand extends AdminCommand {
                 status.durability().equals("volatile") ? "volatile: a restart frees all locks" : status.durability());
         status.fronts()
                 .forEach(front -> line(
-                        "front " + front.name(),
-                        front.address() + ", " + LockWords.counted(front.connections(), "connection")));
+                        "listener",
+                        front.name() + " " + front.address() + ", "
+                                + LockWords.counted(front.connections(), "connection")));
         line("locks", LockWords.number(status.locks()) + " in use");
         line("holders", LockWords.number(status.holders()));
         line("waiters", LockWords.number(status.waiters()));

@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** {@code claviger unlock}: takes a lock back from its holders. */
+/** {@code claviger unlock}: revokes a lock from its holders. */
 @Command(
         name = "unlock",
         header = {
-            "Take a lock back from its holder.",
+            "Revoke a lock from its holder.",
             "",
             "  claviger unlock nightly --all              the holder is told to stop",
             "  claviger unlock nightly --all --wait 1m    and wait until it has stopped",
@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
             "The next client gets the lock when the holder has confirmed that it stopped, or when the lease of the holder"
                     + " has ended."
         },
-        footer = "Exit status: 0 done, 1 nothing to take back or still taken, 125 no server.")
+        footer = "Exit status: 0 done, 1 nothing to revoke or still taken, 125 no server.")
 @CommandLineOnly
 public final class UnlockCommand extends AdminCommand {
     private static final String UUID = "[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{12}";
@@ -46,7 +46,7 @@ public final class UnlockCommand extends AdminCommand {
 
     private static final long LOOK_EVERY_MILLIS = 100;
 
-    @Option(name = "--all", description = "from all holders. The waiting clients stay")
+    @Option(name = "--all", description = "revoke it from all holders. The waiting clients stay")
     private boolean all;
 
     @Option(name = "--token", label = "T", description = "only from the holder with this token, see claviger show")
@@ -88,21 +88,21 @@ public final class UnlockCommand extends AdminCommand {
                 complain(TerminalText.of(lock) + (inUse ? " is in use, but " + choice.absent() : " is free already"));
                 return NOTHING;
             }
-            String tookBack = "took " + TerminalText.of(lock) + " back from " + LockWords.counted(count, "holder")
+            String outcome = "revoked " + TerminalText.of(lock) + " from " + LockWords.counted(count, "holder")
                     + ". It is free ";
             if (now) {
-                out().println(tookBack + "now");
+                out().println(outcome + "now");
                 return 0;
             }
             List<Claim> held = heldAfter(wait, admin, lock);
-            out().println(tookBack + (held.isEmpty() ? "now" : "when the holder confirms, or when its lease ends"));
+            out().println(outcome + (held.isEmpty() ? "now" : "when the holder confirms, or when its lease ends"));
             warnOfSilentHolders(held);
             return held.isEmpty() || wait.isZero() ? 0 : NOTHING;
         }
     }
 
     /**
-     * Returns the grants that were taken back and are still held. <b>Blocks</b> until there are none, or until the
+     * Returns the grants that were revoked and are still held. <b>Blocks</b> until there are none, or until the
      * limit has passed.
      */
     private static List<Claim> heldAfter(Duration limit, RemoteAdmin admin, String name) throws InterruptedException {

@@ -53,12 +53,11 @@ public final class WhyCommand extends OneLockCommand {
         }
         LockWords.deadlock(report).ifPresent(lines::add);
         if (holders.stream().anyMatch(Claim::revoked)) {
-            lines.add(
-                    "An administrator has taken it back. It is free when its holder confirms, or when its lease ends.");
+            lines.add("An administrator has revoked it. It is free when its holder confirms, or when its lease ends.");
         } else if (!holders.isEmpty()) {
             lines.add(ShellWords.command("claviger unlock --all" + server, lock.name())
                     .map(command -> "To take it back: " + command)
-                    .orElse("No command can have this name as an argument. Take the lock back in the console."));
+                    .orElse("No command can have this name as an argument. Revoke the lock in the console."));
         }
         return lines;
     }

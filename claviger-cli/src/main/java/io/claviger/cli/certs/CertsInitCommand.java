@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * {@code claviger certs init}: makes an authority, a certificate for servers and one for clients, a password, and the
+ * {@code claviger certs init}: makes a CA, a certificate for servers and one for clients, a password, and the
  * configuration files that name them.
  */
 @Command(
@@ -43,7 +43,7 @@ final class CertsInitCommand extends FilesCommand {
     private static final String PASSWORD = "password";
     private static final int PASSWORD_BYTES = 16;
 
-    /** The file names are relative to the folder, so it can be copied to other hosts. */
+    /** The file names are relative to the directory, so it can be copied to other hosts. */
     private static final String SERVER_LINES = """
             listen: 0.0.0.0
             tls-cert: server.pem

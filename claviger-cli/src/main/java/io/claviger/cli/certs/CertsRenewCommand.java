@@ -38,9 +38,9 @@ final class CertsRenewCommand extends FilesCommand {
     @Override
     int write(Path folder) throws IOException, GeneralSecurityException, BadSecurityFileException {
         X509Certificate issuer =
-                Pem.read("authority", folder.resolve(AUTHORITY)).certificates()[0];
+                Pem.read("CA certificate", folder.resolve(AUTHORITY)).certificates()[0];
         Identity authority = new Identity(
-                issuer, Pem.read("authority key", folder.resolve(AUTHORITY_KEY)).privateKey(issuer));
+                issuer, Pem.read("CA key", folder.resolve(AUTHORITY_KEY)).privateKey(issuer));
         Path file = folder.resolve(SERVER);
         X509Certificate old = Pem.read("server certificate", file).certificates()[0];
         HostNames names = hosts.isEmpty() ? HostNames.of(old) : HostNames.ofServers(hosts);

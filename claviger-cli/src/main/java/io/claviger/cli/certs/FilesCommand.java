@@ -23,7 +23,7 @@ abstract class FilesCommand extends CliCommand {
 
     static final String SERVER = "server.pem";
 
-    @Option(name = "--dir", label = "DIR", description = "the folder for the files (default: ~/.config/claviger)")
+    @Option(name = "--dir", label = "DIR", description = "the directory for the files (default: ~/.config/claviger)")
     private Optional<Path> directory = Optional.empty();
 
     @Option(
@@ -37,7 +37,7 @@ abstract class FilesCommand extends CliCommand {
         super(context);
     }
 
-    /** Writes the files into the folder, and returns the exit status. */
+    /** Writes the files into the directory, and returns the exit status. */
     abstract int write(Path folder) throws IOException, GeneralSecurityException, BadSecurityFileException;
 
     /** Returns the validity that the user wants for the certificate of the servers. */
@@ -45,7 +45,7 @@ abstract class FilesCommand extends CliCommand {
         long longest = Identity.VALIDITY.toDays();
         if (days.isPresent() && days.get() > longest) {
             throw new BadOptionException(
-                    "--days", days.get() + " is more than the " + longest + " days for which the authority is valid");
+                    "--days", days.get() + " is more than the " + longest + " days for which the CA is valid");
         }
         return days.map(Duration::ofDays);
     }
@@ -60,7 +60,7 @@ abstract class FilesCommand extends CliCommand {
         } catch (IOException failed) {
             complain(TerminalText.of(problem(failed)));
         } catch (BadSecurityFileException unusable) {
-            complain(TerminalText.of(unusable.getMessage() + ". To choose another folder: --dir DIR"));
+            complain(TerminalText.of(unusable.getMessage() + ". To choose another directory: --dir DIR"));
         } catch (GeneralSecurityException missing) {
             complain("this Java cannot make certificates: " + missing.getMessage());
         }

@@ -33,7 +33,7 @@ import javax.security.auth.x500.X500Principal;
 record Identity(X509Certificate certificate, PrivateKey key) {
     /**
      * How long a certificate is valid by default. An expired certificate stops all jobs. A shorter time would protect little: the
-     * key of the authority, which could renew a certificate, is usually on the same disk.
+     * key of the CA, which could renew a certificate, is usually on the same disk.
      */
     static final Duration VALIDITY = Duration.ofDays(3_650);
 
@@ -58,7 +58,7 @@ record Identity(X509Certificate certificate, PrivateKey key) {
     private static final int AUTHORITY_KEY = 35;
     private static final int EXTENDED_KEY_USAGE = 37;
 
-    /** Creates an authority, which signs the certificates of servers. */
+    /** Creates a CA, which signs the certificates of servers. */
     static Identity authority() throws GeneralSecurityException {
         return selfSigned(
                 "CN=Claviger authority",
@@ -67,12 +67,12 @@ record Identity(X509Certificate certificate, PrivateKey key) {
                 extension(KEY_USAGE, true, hex("03020106")));
     }
 
-    /** Creates the certificate of clients. It is its own authority, so it opens no port that trusts the other one. */
+    /** Creates the certificate of clients. It is its own CA, so it opens no port that trusts the other one. */
     static Identity client() throws GeneralSecurityException {
         return selfSigned("CN=Claviger client", signs(), uses("2"));
     }
 
-    /** Creates the certificate of servers, signed by this authority. */
+    /** Creates the certificate of servers, signed by this CA. */
     Identity server(HostNames hosts, Duration validity) throws GeneralSecurityException {
         KeyPair pair = newKeys();
         return new Identity(certify(pair.getPublic(), hosts, validity), pair.getPrivate());
@@ -200,7 +200,7 @@ record Identity(X509Certificate certificate, PrivateKey key) {
                                 .toArray(byte[][]::new)));
     }
 
-    /** Returns a short name of a key, by which programs find the right authority. */
+    /** Returns a short name of a key, by which programs find the right CA. */
     private static byte[] keyId(int tag, PublicKey key) throws GeneralSecurityException {
         byte[] digest = MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
         return Der.element(tag, Arrays.copyOf(digest, 20));

@@ -9,7 +9,7 @@ import io.claviger.cli.options.Command;
         header = {
             "Show, add, replace and remove the nodes of a cluster.",
             "",
-            "  claviger cluster status                     which node leads",
+            "  claviger cluster status                     which node is the leader",
             "  claviger cluster replace c                  after c has lost its disk",
             "  claviger cluster add d=lock4                a new node",
             "  claviger cluster remove d                   a node that you no longer need",

@@ -10,7 +10,7 @@ import java.util.List;
 /** {@code claviger cluster replace}: lets a node back in whose data directory is new. */
 @Command(
         name = "replace",
-        header = {"Let a node back into the cluster after it has lost its disk.", ""},
+        header = {"Add a node to the cluster again after it has lost its disk.", ""},
         usage = "claviger cluster replace [options] NODE",
         description = "Start the node first, with the same options and an empty data directory.")
 final class ClusterReplaceCommand extends NodesCommand {

@@ -9,7 +9,7 @@ import java.util.List;
 /** {@code claviger cluster status}: shows the nodes of a cluster. */
 @Command(
         name = "status",
-        header = {"Show the nodes of the cluster, and which one leads.", ""},
+        header = {"Show the nodes of the cluster, and which one is the leader.", ""},
         usage = "claviger cluster status [options]")
 final class ClusterStatusCommand extends NodesCommand {
     ClusterStatusCommand(CliContext context) {

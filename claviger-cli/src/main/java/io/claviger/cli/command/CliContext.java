@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /**
  * The environment in which a command runs. Tests provide their own.
  *
- * @param hostFolder the folder with the configuration of this host
+ * @param hostFolder the directory with the configuration of this host
  * @param opener opens clients
  * @param signals registers a listener for signals
  * @param in standard input, for values that are bytes
@@ -38,7 +38,7 @@ public record CliContext(
                 System.getenv(), Path.of("/etc/claviger"), new ClientOpener(), Signals::handle, System.in, out);
     }
 
-    /** Returns the folder with the user's configuration; empty if the user has no home directory. */
+    /** Returns the directory with the user's configuration; empty if the user has no home directory. */
     public Optional<Path> userFolder() {
         String home = StrayCharacters.remove(environment.getOrDefault("HOME", ""));
         try {
@@ -50,7 +50,7 @@ public record CliContext(
         }
     }
 
-    /** Returns the folders with configuration files, the most important one first. */
+    /** Returns the directories with configuration files, the most important one first. */
     public List<Path> folders() {
         return Stream.concat(userFolder().stream(), Stream.of(hostFolder)).toList();
     }

@@ -43,7 +43,7 @@ public final class ClientOpener implements Connection.Opener {
             } catch (IllegalArgumentException e) {
                 throw Reasons.has(e, UrlFailure.UNKNOWN_SCHEME)
                         ? notAServer(connection, ", claviger+unix:/PATH for a socket, or dynamodb:TABLE")
-                        : badUrl(connection, "is not a URL of locks: " + e.getMessage());
+                        : badUrl(connection, "is not a valid URL: " + e.getMessage());
             }
         }
         return config(connection).connect();
@@ -110,7 +110,7 @@ public final class ClientOpener implements Connection.Opener {
         try {
             config = RemoteConfig.parse(connection.url());
         } catch (IllegalArgumentException e) {
-            throw badUrl(connection, "is not a URL of locks: " + e.getMessage());
+            throw badUrl(connection, "is not a valid URL: " + e.getMessage());
         }
         RemoteConfig.Builder builder = config.toBuilder().program(connection.program());
         options.label.ifPresent(builder::label);

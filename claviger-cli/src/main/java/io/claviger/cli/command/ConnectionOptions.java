@@ -25,10 +25,10 @@ public final class ConnectionOptions {
     @Option(name = "--password", label = "TEXT", description = "the password itself, visible in the list of processes")
     Optional<String> password = Optional.empty();
 
-    @Option(name = "--tls-ca", label = "FILE", description = "encrypt, and trust the certificates in this file (PEM)")
+    @Option(name = "--tls-ca", label = "FILE", description = "encrypt, and trust the CAs in this file (PEM)")
     Optional<Path> tlsCa = Optional.empty();
 
-    @Option(name = "--tls", description = "encrypt, and trust the authorities that Java trusts")
+    @Option(name = "--tls", description = "encrypt, and trust the CAs that Java trusts")
     Optional<Boolean> tls = Optional.empty();
 
     @Option(name = "--tls-cert", label = "FILE", description = "encrypt, and send this certificate (PEM)")
@@ -37,10 +37,7 @@ public final class ConnectionOptions {
     @Option(name = "--tls-key", label = "FILE", description = "the private key of --tls-cert (PEM)")
     Optional<Path> tlsKey = Optional.empty();
 
-    @Option(
-            name = "--connect-timeout",
-            label = "5s",
-            description = "give up if the server does not answer in time (125)")
+    @Option(name = "--connect-timeout", label = "5s", description = "the timeout for connecting (exit status 125)")
     Optional<Duration> connectTimeout = Optional.empty();
 
     @Option(

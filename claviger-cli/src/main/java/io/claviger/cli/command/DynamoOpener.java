@@ -42,7 +42,7 @@ final class DynamoOpener {
         try {
             config = DynamoConfig.parse(connection.url());
         } catch (IllegalArgumentException e) {
-            throw ClientOpener.badUrl(connection, "is not a URL of locks: " + e.getMessage());
+            throw ClientOpener.badUrl(connection, "is not a valid URL: " + e.getMessage());
         }
         DynamoConfig.Builder builder = config.toBuilder().program(connection.program());
         connection.options().label.ifPresent(builder::label);

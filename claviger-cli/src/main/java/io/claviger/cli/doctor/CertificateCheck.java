@@ -62,11 +62,11 @@ final class CertificateCheck {
         return LocalDate.ofInstant(time, ZoneId.systemDefault());
     }
 
-    /** Says how to replace a certificate. Claviger can only replace those of its own authority. */
+    /** Says how to replace a certificate. Claviger can only replace those of its own CA. */
     private static String renew(X509Certificate certificate, Stream<String> hosts) {
         return certificate.getIssuerX500Principal().getName().equals("CN=Claviger authority")
                 ? "On the server: claviger certs renew"
                         + hosts.map(host -> " " + ShellWords.word(host)).collect(Collectors.joining())
-                : "Get a new one from the authority that signed it.";
+                : "Get a new one from the CA that signed it.";
     }
 }

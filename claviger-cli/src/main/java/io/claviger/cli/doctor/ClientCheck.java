@@ -81,7 +81,7 @@ final class ClientCheck {
         }
         try {
             ServerStatus status = status(config, isNode);
-            findings.ok("The server " + server + " answers. Version " + status.version() + ", up "
+            findings.ok("The server " + server + " responds. Version " + status.version() + ", up "
                     + LockWords.age(status.uptime()));
             if (Connection.isThisHost(server.host())) {
                 status.fronts()
@@ -105,7 +105,7 @@ final class ClientCheck {
         };
     }
 
-    /** Asks a server for its state. A node of a cluster closes its connections when another one begins to lead. */
+    /** Asks a server for its state. A node of a cluster closes its connections when another one becomes the leader. */
     private static ServerStatus status(RemoteConfig config, boolean isNode) throws InterruptedException {
         try (RemoteAdmin admin = config.connectAdmin()) {
             return admin.status();

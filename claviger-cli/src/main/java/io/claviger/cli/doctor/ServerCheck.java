@@ -69,7 +69,7 @@ final class ServerCheck {
                     config.cluster().flatMap(ClusterConfig::tls).map(ClusterConfig.NodeTls::authority);
             if (authority.isPresent() && !isSigned(own, authority.get())) {
                 findings.fault("The certificate " + certificate.get() + " is not signed by " + authority.get()
-                        + ", so the other nodes refuse it. Set node-ca to the authority that has signed it.");
+                        + ", so the other nodes refuse it. Set node-ca to the CA that has signed it.");
             } else if (isGood) {
                 findings.ok("The certificate of the server on this host is valid");
             }
@@ -84,7 +84,7 @@ final class ServerCheck {
                 certificate.verify(issuer.getPublicKey());
                 return true;
             } catch (GeneralSecurityException another) {
-                // The file may have several authorities.
+                // The file may have several CAs.
             }
         }
         return false;
@@ -125,7 +125,7 @@ final class ServerCheck {
             } catch (IOException failed) {
                 if (SystemError.of(failed) == SystemError.ADDRESS_NOT_AVAILABLE) {
                     findings.fault(
-                            address.host() + " is no address of this host. Correct listen in the configuration.");
+                            address.host() + " is not an address of this host. Correct listen in the configuration.");
                     return;
                 }
                 if (!isRunning()) {
@@ -154,9 +154,9 @@ final class ServerCheck {
             }
             try (Socket socket = new Socket()) {
                 socket.connect(new InetSocketAddress(address.host(), address.port()), CONNECT_MILLIS);
-                findings.ok("The node " + name + " answers at " + address);
+                findings.ok("The node " + name + " responds at " + address);
             } catch (IOException failed) {
-                findings.fault("The node " + name + " does not answer at " + address + ": " + failed.getMessage()
+                findings.fault("The node " + name + " does not respond at " + address + ": " + failed.getMessage()
                         + ". Start it, and open this port in the firewall.");
             }
         });

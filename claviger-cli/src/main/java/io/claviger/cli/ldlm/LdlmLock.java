@@ -114,7 +114,7 @@ public final class LdlmLock {
         try (admin) {
             return arguments.name().isPresent() ? unlock(admin, arguments.name().get(), arguments) : list(admin);
         } catch (ClavigerException broken) {
-            return fail("IPC error: the server at " + TerminalText.of(socket) + " does not answer as it should: "
+            return fail("IPC error: the server at " + TerminalText.of(socket) + " sent an unexpected response: "
                     + broken.getMessage());
         }
     }

@@ -113,7 +113,8 @@ final class LdlmServerOptions {
             names = {"-t", "--keepalive_timeout"},
             paramLabel = "TIME",
             defaultValue = "10s",
-            description = "Close the connection if a ping has no answer within this time (default: ${DEFAULT-VALUE}).")
+            description =
+                    "Close the connection if a ping has no response within this time (default: ${DEFAULT-VALUE}).")
     Duration keepaliveTimeout;
 
     @Option(
@@ -163,13 +164,13 @@ final class LdlmServerOptions {
             fallbackValue = "true",
             paramLabel = TRUE_OR_FALSE,
             preprocessor = AttachedFlag.class,
-            description = "Accept only clients with a certificate of an authority that this system trusts.")
+            description = "Accept only clients with a certificate from a CA that this system trusts.")
     boolean clientCertVerify;
 
     @Option(
             names = "--client_ca",
             paramLabel = "FILE",
-            description = "Accept only clients with a certificate of an authority in this PEM file.")
+            description = "Accept only clients with a certificate from a CA in this PEM file.")
     @Nullable
     Path clientCa;
 

@@ -119,7 +119,7 @@ final class Advice {
                         "The name of the lock needs no option: "
                                 + command.usageMessage().customSynopsis()[0];
                     case "run u", "run unlock" ->
-                        "The lock is released when the command ends. To take it back: claviger unlock";
+                        "The lock is released when the command ends. To revoke it: claviger unlock";
                     case "ls prefix", "list prefix", "get prefix", "get recurse" ->
                         "To list by prefix: claviger ls PREFIX, or claviger kv list PREFIX";
                     case "hold skip" -> "After status 0, a script would go on without the lock. Use --no-wait";

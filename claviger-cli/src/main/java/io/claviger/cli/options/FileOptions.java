@@ -59,7 +59,7 @@ public final class FileOptions {
 
     /**
      * Returns the start of a relative name in the file of {@code --config}. It is the working directory if the name is
-     * found only there, and otherwise the folder of that file.
+     * found only there, and otherwise the directory of that file.
      */
     static Path startInServerFile(OptionSpec option, String text, Path folder) {
         if (option.longestName().equals(DATA_DIRECTORY)) {

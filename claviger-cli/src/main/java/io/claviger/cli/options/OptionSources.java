@@ -48,7 +48,7 @@ public final class OptionSources implements IDefaultValueProvider {
     private final IdentityHashMap<OptionSpec, Value> found = new IdentityHashMap<>();
     private final Map<String, Map<String, Value>> files = new HashMap<>();
 
-    /** @param folders the folders that may have a file {@value ClientFiles#NAME}, the most important one first */
+    /** @param folders the directories that may have a file {@value ClientFiles#NAME}, the most important one first */
     public OptionSources(Map<String, String> environment, List<Path> folders) {
         this.environment = environment;
         this.clientFiles = new ClientFiles(folders);

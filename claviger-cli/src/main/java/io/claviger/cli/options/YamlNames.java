@@ -15,13 +15,13 @@ public final class YamlNames {
 
     private YamlNames() {}
 
-    /** Returns the file of a folder that has this name with either ending. If there is none, it has the given name. */
+    /** Returns the file of a directory that has this name with either ending. If there is none, it has the given name. */
     public static Path in(Path folder, String name) {
         Path file = folder.resolve(name);
         return exists(file) ? file : twin(file).orElse(file);
     }
 
-    /** Returns the files that exist, at most one for each folder. */
+    /** Returns the files that exist, at most one for each directory. */
     public static List<Path> existing(List<Path> folders, String name) {
         List<Path> files = new ArrayList<>();
         for (Path folder : folders) {

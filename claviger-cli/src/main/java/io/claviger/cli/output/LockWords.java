@@ -43,7 +43,7 @@ public final class LockWords {
         if (holders.isEmpty()) {
             return "";
         }
-        String mark = holders.stream().anyMatch(Claim::revoked) ? " (taken back)" : "";
+        String mark = holders.stream().anyMatch(Claim::revoked) ? " (revoked)" : "";
         int held = lock.capacity() - lock.available();
         if (holders.size() > 1) {
             return (isReaderWriter(lock)

@@ -97,7 +97,7 @@ final class Holder implements AutoCloseable {
                 return leases.get();
             }
             giveBackUnused();
-            String problem = "the server did not answer in time";
+            String problem = "the server did not respond in time";
             if (requests == MAX_REQUESTS) {
                 say.accept(problem + ", " + MAX_REQUESTS + " times in a row. Giving up");
                 throw new EndedException(ExitCodes.LOST);
@@ -285,7 +285,7 @@ final class Holder implements AutoCloseable {
                                     e.getCause() == null ? e : e.getCause().getMessage()));
                 }
             } catch (TimeoutException e) {
-                unconfirmed(lease.name(), "no answer within " + Durations.format(GIVE_BACK_LIMIT));
+                unconfirmed(lease.name(), "no response within " + Durations.format(GIVE_BACK_LIMIT));
             }
         }
         return held;
@@ -301,12 +301,12 @@ final class Holder implements AutoCloseable {
         return "lost '" + TerminalText.of(name) + "' ("
                 + switch (reason) {
                     case EXPIRED -> "its lease was not renewed in time";
-                    case REVOKED -> "an administrator took it back";
+                    case REVOKED -> "an administrator revoked it";
                     case RELEASED -> "someone else who knew its key released it";
                     case CLIENT_CLOSED -> "the client was closed";
                     case SESSION_LOST -> "the server does not know the session any more";
                     case SERVER_UNREACHABLE -> "the server was not reached in time to renew it";
-                    case SUSPENDED -> "this process or machine stood still for too long";
+                    case SUSPENDED -> "this process or machine was paused for too long";
                 }
                 + ")";
     }

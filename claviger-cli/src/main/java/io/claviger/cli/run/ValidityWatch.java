@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Calculates how long a command may continue, even after the loss of its locks.
  *
- * <p>A lost lease reports no validity any more. But if an administrator took it back, the command may use it until its
+ * <p>A lost lease reports no validity any more. But if an administrator revoked it, the command may use it until its
  * previous end. The server waits for that end, or for the release. Not thread-safe.
  */
 final class ValidityWatch {
@@ -115,7 +115,7 @@ final class ValidityWatch {
 
     /**
      * Returns the time until another process must kill the command, if this one has failed to; empty if the locks have
-     * no time limit.
+     * no timeout.
      */
     Optional<Duration> untilEnd() {
         Duration time = untilKill();

@@ -22,7 +22,7 @@ final class ClusterOptions {
     @Option(name = "--cluster", label = "NODES", description = "all nodes: a=lock1,b=lock2,c=lock3")
     private Optional<String> members = Optional.empty();
 
-    @Option(name = "--node-ca", label = "FILE", description = "the authority of the nodes' certificates (PEM)")
+    @Option(name = "--node-ca", label = "FILE", description = "the CA of the nodes' certificates (PEM)")
     private Optional<Path> authority = Optional.empty();
 
     /**

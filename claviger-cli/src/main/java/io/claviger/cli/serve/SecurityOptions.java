@@ -26,7 +26,7 @@ final class SecurityOptions {
     @Option(name = PASSWORD, label = "TEXT", description = "the password itself, visible in the list of processes")
     private Optional<String> password = Optional.empty();
 
-    @Option(name = "--client-ca", label = "FILE", description = "clients must have a certificate of this authority")
+    @Option(name = "--client-ca", label = "FILE", description = "clients must have a certificate from this CA")
     private Optional<Path> clientCa = Optional.empty();
 
     @Option(name = "--insecure", description = "accept other hosts without encryption or password")

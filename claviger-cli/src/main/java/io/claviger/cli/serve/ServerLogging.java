@@ -76,7 +76,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         // Below WARN, libraries log details for their developers. These include headers, and so passwords.
         root.setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
         OURS.forEach(ours -> context.getLogger(ours).setLevel(level));
-        // An operator wants to know which node leads, and since when.
+        // An operator wants to know which node is the leader, and since when.
         context.getLogger("io.claviger.server.cluster").setLevel(Level.INFO);
         // This logger warns of invalid host names in requests. The server answers them with status 400.
         context.getLogger("org.eclipse.jetty.util.HostPort").setLevel(Level.ERROR);

@@ -17,7 +17,7 @@ abstract class TableAction extends CliCommand {
     /** The help pages of the commands share this line and the next one. */
     static final String CREDENTIALS = "The AWS credentials come from the usual places: variables, profile or role.";
 
-    static final String EXIT_STATUS = "Exit status: 0 done, 1 refused or no such table, 125 no answer from DynamoDB.";
+    static final String EXIT_STATUS = "Exit status: 0 done, 1 refused or no such table, 125 no response from DynamoDB.";
 
     @OptionGroup
     private final TableServiceOptions service = new TableServiceOptions();

@@ -62,7 +62,7 @@ final class CommandRun {
      */
     static CommandRun start(List<String> command, String lockName, Console console, BlockingQueue<Event> events)
             throws CannotRunException, InterruptedException {
-        // The lock has no time limit: it ends with the connection.
+        // The lock has no timeout: it ends with the connection.
         LockedCommand started = LockedCommand.start(new LockedCommand.Plan(
                 command,
                 environment -> {},

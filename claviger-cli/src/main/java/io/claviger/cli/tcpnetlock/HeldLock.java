@@ -84,7 +84,7 @@ final class HeldLock implements AutoCloseable {
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         } catch (TimeoutException | ExecutionException e) {
-            return Optional.of("no answer within " + ANSWER_TIMEOUT.toSeconds() + " s");
+            return Optional.of("no response within " + ANSWER_TIMEOUT.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.of("interrupted");
@@ -122,7 +122,7 @@ final class HeldLock implements AutoCloseable {
             end.complete(Optional.empty());
             return false;
         }
-        lost(new UnexpectedAnswer("unexpected answer '" + OneLine.of(line.get()) + "'"));
+        lost(new UnexpectedAnswer("unexpected response '" + OneLine.of(line.get()) + "'"));
         return false;
     }
 
@@ -133,7 +133,7 @@ final class HeldLock implements AutoCloseable {
 
     private boolean keepAliveDue() throws IOException {
         if (awaitingAlive) {
-            lost(new Disconnected("no answer to a keep-alive within " + ANSWER_TIMEOUT.toSeconds() + " s"));
+            lost(new Disconnected("no response to a keep-alive within " + ANSWER_TIMEOUT.toSeconds() + " s"));
             return false;
         }
         if (keepAlive.isPresent()) {

@@ -96,7 +96,7 @@ record LockRequest(Endpoint server, String lockName) {
             connection.send("lock,name:" + lockName + clientId);
             Optional<String> line = connection.readLine(ANSWER_TIMEOUT.toNanos());
             return line.map(l -> understand(connection, l))
-                    .orElseGet(() -> new NoAnswer("no answer within " + ANSWER_TIMEOUT.toSeconds() + " s"));
+                    .orElseGet(() -> new NoAnswer("no response within " + ANSWER_TIMEOUT.toSeconds() + " s"));
         } catch (IOException e) {
             return new NoAnswer(OneLine.of(String.valueOf(e.getMessage())));
         }
@@ -110,7 +110,7 @@ record LockRequest(Endpoint server, String lockName) {
             case "err" ->
                 new NotGranted(Optional.of(
                         codeAndRest.length == 1 ? "the server gave no reason" : OneLine.of(codeAndRest[1])));
-            default -> new NoAnswer("unexpected answer '" + OneLine.of(line) + "'");
+            default -> new NoAnswer("unexpected response '" + OneLine.of(line) + "'");
         };
     }
 }

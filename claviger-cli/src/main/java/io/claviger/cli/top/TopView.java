@@ -126,7 +126,7 @@ final class TopView {
 
     /** Records that the server did not answer. The view keeps the old data and shows the problem. */
     void away(String problem) {
-        trouble = "NO ANSWER, trying again: " + TerminalText.of(problem);
+        trouble = "NO RESPONSE, retrying: " + TerminalText.of(problem);
     }
 
     /**

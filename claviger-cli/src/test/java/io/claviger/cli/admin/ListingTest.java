@@ -103,7 +103,7 @@ class ListingTest {
         assertThat(LsCommand.row(lock(5, 4, 2, run)))
                 .containsExactly("n", "export.py on batch-1 (1 of 5)", "1m 10s", "2");
         assertThat(LsCommand.row(lock(5, 1, 1_234, revoked, run)))
-                .containsExactly("n", "4 of 5 permits (taken back)", "1m 10s", "1,234");
+                .containsExactly("n", "4 of 5 permits (revoked)", "1m 10s", "1,234");
         assertThat(LsCommand.row(lock(1, 1, 1))).containsExactly("n", "", "", "1");
     }
 

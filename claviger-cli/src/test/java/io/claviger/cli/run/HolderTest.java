@@ -74,7 +74,7 @@ class HolderTest {
         try (Holder holder = holder("--no-wait=true")) {
             MultiLease leases = holder.acquire(granted -> checks.incrementAndGet() == 2);
             assertThat(leases.isValid()).isTrue();
-            assertThat(said).containsExactly("the server did not answer in time. Asking for 'n' again");
+            assertThat(said).containsExactly("the server did not respond in time. Asking for 'n' again");
         }
     }
 

@@ -66,7 +66,7 @@ class TnlClientE2eTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"<close>, the server closed the connection", "bad-request, unexpected answer 'bad-request'"})
+    @CsvSource({"<close>, the server closed the connection", "bad-request, unexpected response 'bad-request'"})
     void noProperAnswerIs4(String answer, String reason) throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> answer)) {
             assertThat(run(server, "n"))
@@ -139,7 +139,7 @@ class TnlClientE2eTest {
         };
         try (ScriptedServer server = new ScriptedServer(script)) {
             assertThat(run(server, "--keep-alive", "--keep-alive-secs=1", "n"))
-                    .isEqualTo(new InJvm(4, "ok\n", "ERROR: lost the lock 'n': unexpected answer 'bad-action'\n"));
+                    .isEqualTo(new InJvm(4, "ok\n", "ERROR: lost the lock 'n': unexpected response 'bad-action'\n"));
             assertThat(server.record()).startsWith("1:lock,name:n", "1:.keepalive");
         }
     }

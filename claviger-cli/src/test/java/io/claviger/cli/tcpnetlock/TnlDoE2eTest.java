@@ -211,9 +211,9 @@ class TnlDoE2eTest {
     @CsvSource({
         "<close>, the server closed the connection",
         "<reset>, Connection reset",
-        "HTTP/1.1 400 Bad, unexpected answer 'HTTP/1.1 400 Bad'",
-        "bad-request, unexpected answer 'bad-request'",
-        "'', unexpected answer ''"
+        "HTTP/1.1 400 Bad, unexpected response 'HTTP/1.1 400 Bad'",
+        "bad-request, unexpected response 'bad-request'",
+        "'', unexpected response ''"
     })
     void noProperAnswerIs125_inOneLine(String answer, String reason) throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> answer)) {
@@ -238,7 +238,7 @@ class TnlDoE2eTest {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
             InJvm result = run(server, "true");
             assertThat(result.status()).isEqualTo(125);
-            assertThat(result.err()).contains("no answer within 10 s");
+            assertThat(result.err()).contains("no response within 10 s");
         }
     }
 

@@ -140,7 +140,7 @@ class TnlDoLostServerE2eTest {
                 ToolProcess tool = start(server, familyOf("wait"), "--keep-alive", "--keep-alive-secs=1")) {
             assertThat(tool.status()).isEqualTo(122);
             assertThat(ToolProcess.survivors(pids())).isEmpty();
-            assertThat(tool.err()).hasLineCount(1).contains("no answer to a keep-alive within 10 s");
+            assertThat(tool.err()).hasLineCount(1).contains("no response to a keep-alive within 10 s");
         }
     }
 
@@ -153,7 +153,7 @@ class TnlDoLostServerE2eTest {
             assertThat(tool.status()).isEqualTo(122);
             assertThat(ToolProcess.survivors(pids())).isEmpty();
             assertThat(tool.err())
-                    .isEqualTo("ERROR: lost the lock 'n': unexpected answer 'bad-action'. Stopping the command.\n");
+                    .isEqualTo("ERROR: lost the lock 'n': unexpected response 'bad-action'. Stopping the command.\n");
         }
     }
 
