@@ -48,7 +48,6 @@
     <excludedGroups>full</excludedGroups>
 
     <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.8</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <aws-lambda.version>1.3.0</aws-lambda.version>
     <aws-sdk.version>2.56.0</aws-sdk.version>

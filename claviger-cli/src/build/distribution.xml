@@ -27,7 +27,7 @@
     <checksum file="${project.build.directory}/inputs" algorithm="SHA-256" property="checksum"/>
     <delete file="${project.build.directory}/inputs"/>
     <property name="inputs"
-              value="${checksum} ${toString:sources} ${asm.version} ${java.runtime.version} ${java.home} ${distribution}"/>
+              value="${checksum} ${toString:sources} ${java.runtime.version} ${java.home} ${distribution}"/>
     <condition property="unchanged">
       <and>
         <available file="${distribution}/lib/claviger.jsa.for"/>
@@ -47,15 +47,6 @@
     <copy todir="${distribution}/lib" flatten="true">
       <resources refid="jars"/>
     </copy>
-    <java sourcefile="src/build/UpgradeClasses.java" fork="true" failonerror="true">
-      <jvmarg value="-XX:TieredStopAtLevel=1"/>
-      <classpath>
-        <path refid="maven.plugin.classpath"/>
-        <pathelement location="${info.picocli:picocli:jar}"/>
-      </classpath>
-      <arg value="${info.picocli:picocli:jar}"/>
-      <arg value="${distribution}/lib/picocli-${picocli.version}.jar"/>
-    </java>
     <copy todir="${distribution}">
       <fileset dir="src/dist"/>
       <filterset>

@@ -3,13 +3,16 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.process.ToolProcess;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
@@ -145,10 +148,9 @@ class LauncherE2eTest {
     private static void assertArchiveIsUsed(Path home) throws Exception {
         Program.Result result = run(home, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "claviger", "--version")
                 .await();
-        // The second class implements an interface of picocli. It is archived only if the build has converted picocli.
         assertThat(result.out())
                 .contains("picocli.CommandLine source: shared objects file")
-                .contains("io.claviger.cli.options.OptionSources source: shared objects file");
+                .contains("io.claviger.cli.ClavigerCommand source: shared objects file");
     }
 
     @Test
@@ -276,6 +278,24 @@ class LauncherE2eTest {
         }
         // The script redirects the output of readlink to the log.
         assertThat(Files.readAllLines(log)).containsExactly("/dev/null", log.toString(), "/dev/null");
+    }
+
+    @Test
+    void librariesAreShippedAsMavenHasThem() throws Exception {
+        Map<Path, Path> originals = new HashMap<>();
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            originals.put(Path.of(entry).getFileName(), Path.of(entry));
+        }
+        try (Stream<Path> files = Files.list(HOME.resolve("lib"))) {
+            assertThat(files.filter(file -> file.getFileName().toString().matches("(?!claviger-).*\\.jar")))
+                    .isNotEmpty()
+                    .allSatisfy(jar -> {
+                        assertThat(originals).containsKey(jar.getFileName());
+                        assertThat(Files.mismatch(jar, originals.get(jar.getFileName())))
+                                .as("the first changed byte of %s", jar)
+                                .isEqualTo(-1);
+                    });
+        }
     }
 
     @Test
