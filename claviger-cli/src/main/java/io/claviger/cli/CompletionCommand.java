@@ -1,15 +1,16 @@
 package io.claviger.cli;
 
-import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code claviger completion}: prints a script with which a shell completes commands and options. */
 @Command(
@@ -21,14 +22,15 @@ import picocli.CommandLine.Model.OptionSpec;
             "  claviger completion fish | source    in fish",
             ""
         },
-        usage = "claviger completion [SHELL]")
+        customSynopsis = "claviger completion [SHELL]")
 final class CompletionCommand implements Callable<Integer> {
     private static final String FISH_TYPED = "__fish_seen_subcommand_from ";
 
-    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets this field.
     private CommandSpec spec;
 
-    @Argument(label = "SHELL", optional = true)
+    @Parameters(paramLabel = "SHELL", arity = "0..1")
     private String shell = "bash";
 
     @Override

@@ -1,7 +1,6 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Command;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -10,12 +9,13 @@ import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.internal.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Command;
 
 /** {@code claviger why}: explains in sentences why a lock is not free. */
 @Command(
         name = "why",
         header = {"Say who holds a lock, for how long, and who waits for it.", "", "  claviger why db/migrate", ""},
-        usage = "claviger why [options] NAME")
+        customSynopsis = "claviger why [options] NAME")
 public final class WhyCommand extends OneLockCommand {
     private static final int MAX_TOLD = 10;
 

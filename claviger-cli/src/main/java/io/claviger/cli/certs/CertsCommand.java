@@ -1,7 +1,7 @@
 package io.claviger.cli.certs;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import picocli.CommandLine.Command;
 
 /** {@code claviger certs}: groups the commands for certificates. */
 @Command(
@@ -13,6 +13,6 @@ import io.claviger.cli.options.Command;
             "  claviger certs renew lock1 lock2    a new certificate, for both hosts",
             ""
         },
-        usage = "claviger certs COMMAND",
+        customSynopsis = "claviger certs COMMAND",
         subcommands = {CertsInitCommand.class, CertsRenewCommand.class})
 public final class CertsCommand extends GroupCommand {}

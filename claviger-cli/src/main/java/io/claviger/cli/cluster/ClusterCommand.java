@@ -1,7 +1,7 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import picocli.CommandLine.Command;
 
 /** {@code claviger cluster}: groups the commands for the nodes of a cluster. */
 @Command(
@@ -15,7 +15,7 @@ import io.claviger.cli.options.Command;
             "  claviger cluster remove d                   a node that you no longer need",
             ""
         },
-        usage = "claviger cluster COMMAND",
+        customSynopsis = "claviger cluster COMMAND",
         subcommands = {
             ClusterStatusCommand.class,
             ClusterAddCommand.class,

@@ -2,47 +2,53 @@ package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Heading;
-import io.claviger.cli.options.Option;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** The options of every command that uses a server. */
-@Heading(CommandHelp.CONNECTION)
+@Command(optionListHeading = CommandHelp.CONNECTION)
 public final class ConnectionOptions {
     @Option(
-            name = "--url",
-            label = "HOST[:PORT]",
+            names = "--url",
+            paramLabel = "HOST[:PORT]",
             description = "the server (default localhost:7654), or dynamodb:TABLE")
     String url = Connection.DEFAULT_URL;
 
-    @Option(name = "--password-file", label = "FILE", description = "a file with the server's password")
+    @Option(names = "--password-file", paramLabel = "FILE", description = "a file with the server's password")
     Optional<Path> passwordFile = Optional.empty();
 
-    @Option(name = "--password", label = "TEXT", description = "the password itself, visible in the list of processes")
+    @Option(
+            names = "--password",
+            paramLabel = "TEXT",
+            description = "the password itself, visible in the list of processes")
     Optional<String> password = Optional.empty();
 
-    @Option(name = "--tls-ca", label = "FILE", description = "encrypt, and trust the CAs in this file (PEM)")
+    @Option(names = "--tls-ca", paramLabel = "FILE", description = "encrypt, and trust the CAs in this file (PEM)")
     Optional<Path> tlsCa = Optional.empty();
 
-    @Option(name = "--tls", description = "encrypt, and trust the CAs that Java trusts")
+    @Option(names = "--tls", arity = "1", description = "encrypt, and trust the CAs that Java trusts")
     Optional<Boolean> tls = Optional.empty();
 
-    @Option(name = "--tls-cert", label = "FILE", description = "encrypt, and send this certificate (PEM)")
+    @Option(names = "--tls-cert", paramLabel = "FILE", description = "encrypt, and send this certificate (PEM)")
     Optional<Path> tlsCert = Optional.empty();
 
-    @Option(name = "--tls-key", label = "FILE", description = "the private key of --tls-cert (PEM)")
+    @Option(names = "--tls-key", paramLabel = "FILE", description = "the private key of --tls-cert (PEM)")
     Optional<Path> tlsKey = Optional.empty();
 
-    @Option(name = "--connect-timeout", label = "5s", description = "the timeout for connecting (exit status 125)")
+    @Option(
+            names = "--connect-timeout",
+            paramLabel = "5s",
+            description = "the timeout for connecting (exit status 125)")
     Optional<Duration> connectTimeout = Optional.empty();
 
     @Option(
-            name = "--label",
-            label = "TEXT",
+            names = "--label",
+            paramLabel = "TEXT",
             converter = Converters.Word.class,
             description = "how others see this client, instead of user and host")
     Optional<String> label = Optional.empty();

@@ -1,9 +1,9 @@
 package io.claviger.cli.command;
 
-import io.claviger.cli.options.Option;
+import picocli.CommandLine.Option;
 
 /** The option {@code --json}. */
 public final class JsonOption {
-    @Option(name = "--json", description = "print one JSON document")
+    @Option(names = "--json", arity = "1", description = "print one JSON document")
     public boolean json;
 }

@@ -1,7 +1,7 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import picocli.CommandLine.Command;
 
 /** {@code claviger kv}: groups the commands of the key-value store. */
 @Command(
@@ -13,7 +13,7 @@ import io.claviger.cli.options.Command;
             "  claviger kv get last-run",
             ""
         },
-        usage = "claviger kv COMMAND",
+        customSynopsis = "claviger kv COMMAND",
         subcommands = {
             KvGetCommand.class,
             KvPutCommand.class,

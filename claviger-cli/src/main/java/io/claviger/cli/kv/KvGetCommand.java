@@ -3,9 +3,6 @@ package io.claviger.cli.kv;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
-import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Terminal;
@@ -13,6 +10,9 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.SystemError;
 import io.claviger.kv.Entry;
 import java.io.IOException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
 /** {@code claviger kv get}: prints the value of a record, byte for byte. */
 @Command(
@@ -24,14 +24,14 @@ import java.io.IOException;
             "  claviger kv get last-run --json    also its version, and when it expires",
             ""
         },
-        usage = "claviger kv get [options] KEY",
+        customSynopsis = "claviger kv get [options] KEY",
         description = "The value is printed byte for byte. Only on a terminal, a line end follows.",
         footer = StoreCommand.EXIT_STATUS)
 final class KvGetCommand extends StoreCommand {
-    @OptionGroup
+    @Mixin
     private final JsonOption format = new JsonOption();
 
-    @Argument(label = "KEY")
+    @Parameters(paramLabel = "KEY")
     private String key = "";
 
     KvGetCommand(CliContext context) {

@@ -1,9 +1,9 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
-import io.claviger.cli.options.OptionGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
 
 /** {@code claviger kv put}: writes a record. */
 @Command(
@@ -15,17 +15,17 @@ import io.claviger.cli.options.OptionGroup;
             "  claviger kv put report - <report.txt    the value from standard input",
             ""
         },
-        usage = "claviger kv put [options] KEY VALUE",
+        customSynopsis = "claviger kv put [options] KEY VALUE",
         description = "Write -- before a key or value that begins with a hyphen.",
         footer = StoreCommand.EXIT_STATUS)
 final class KvPutCommand extends StoreWriteCommand {
-    @OptionGroup
+    @Mixin
     private final StoreConditions.OnVersion onVersion = new StoreConditions.OnVersion();
 
-    @Argument(index = 0, label = "KEY")
+    @Parameters(index = "0", paramLabel = "KEY")
     private String key = "";
 
-    @Argument(index = 1, label = "VALUE")
+    @Parameters(index = "1", paramLabel = "VALUE")
     private String value = "";
 
     KvPutCommand(CliContext context) {

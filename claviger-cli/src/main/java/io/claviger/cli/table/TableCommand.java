@@ -1,7 +1,7 @@
 package io.claviger.cli.table;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import picocli.CommandLine.Command;
 
 /** {@code claviger table}: groups the commands for DynamoDB tables. */
 @Command(
@@ -13,6 +13,6 @@ import io.claviger.cli.options.Command;
             "  claviger run --url dynamodb:locks nightly -- ./backup.sh",
             ""
         },
-        usage = "claviger table COMMAND",
+        customSynopsis = "claviger table COMMAND",
         subcommands = {TableCreateCommand.class, TableListCommand.class, TableDeleteCommand.class})
 public final class TableCommand extends GroupCommand {}

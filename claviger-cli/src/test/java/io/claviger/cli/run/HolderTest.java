@@ -9,7 +9,6 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Declarations;
 import io.claviger.cli.process.Signals;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +39,7 @@ class HolderTest {
         CliContext context = new CliContext(
                 Map.of(), Path.of("/none"), connection -> LockClient.connect(uri), signals::add, System.in, System.out);
         LockingOptions locking = new LockingOptions();
-        CommandLine line = new CommandLine(Declarations.ofFields(locking));
+        CommandLine line = new CommandLine(locking);
         Converters.register(line);
         line.parseArgs(options);
         locking.waiting.atLeast = Optional.of(Duration.ofHours(1));
