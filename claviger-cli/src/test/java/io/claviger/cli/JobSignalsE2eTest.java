@@ -184,7 +184,7 @@ class JobSignalsE2eTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"run", "tcpnetlock_do"})
-    void killedJvm_theSupervisorStopsTheJob(String name) throws Exception {
+    void killedJvm_theWatchdogStopsTheJob(String name) throws Exception {
         try (ToolProcess tool = startStubborn(List.of(), server.wrapper(name, "n", "--grace=200ms"), true)) {
             java(tool).destroyForcibly();
             assertThat(tool.status()).isEqualTo(122);
@@ -211,8 +211,50 @@ class JobSignalsE2eTest {
     }
 
     @Test
+    void killedWatchdog_theJvmStopsTheJob_andThenReleases() throws Exception {
+        try (ToolProcess run = startStubborn(List.of(), server.wrapper("run", "n", "--grace=200ms"), true)) {
+            run.handle()
+                    .children()
+                    .filter(child -> ToolProcess.read(Path.of("/proc/" + child.pid() + "/comm"))
+                            .equals("lock watchdog\n"))
+                    .findFirst()
+                    .orElseThrow()
+                    .destroyForcibly();
+            assertStoppedWhenTheLockPassesOn();
+            assertThat(run.status()).isEqualTo(137);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/usr/bin/perl", "none"})
+    void killedProcessGroup_stopsAJobThatHasLeftTheGroup(String perl) throws Exception {
+        List<String> wrapper = server.wrapper("run", "n", "--grace=200ms");
+        wrapper.add("setsid");
+        try (ToolProcess run = startStubborn(List.of("setsid", "env", "CLAVIGER_PERL=" + perl), wrapper, false)) {
+            kill("KILL", -run.handle().pid());
+            ToolProcess.until(
+                    "the job has ended", () -> ToolProcess.survivors(pids()).isEmpty());
+            assertThat(others.lock("n").tryAcquire()).isEmpty();
+        }
+    }
+
+    @Test
+    void ctrlC_alsoEndsTheCallingScript() throws Exception {
+        Path script = Files.writeString(
+                directory.resolve("shell"),
+                "'" + String.join("' '", server.wrapper("run", "n"))
+                        + "' sh -c 'echo runs; exec sleep 300'; echo next\n");
+        try (ToolProcess terminal = start(List.of(), List.of(), "script", "-qec", "exec bash " + script, "/dev/null")) {
+            terminal.untilOutput("runs\r\n");
+            terminal.type("\u0003");
+            assertThat(terminal.status()).isEqualTo(130);
+            assertThat(terminal.out()).doesNotContain("next");
+        }
+    }
+
+    @Test
     @Tag("full")
-    void stoppedJvm_theSupervisorKillsTheJobWhenTheLockEnds() throws Exception {
+    void stoppedJvm_theWatchdogKillsTheJobWhenTheLockEnds() throws Exception {
         List<String> wrapper = server.wrapper("run", "n", "--session-ttl=8s", "--grace=2s");
         try (ToolProcess run = startStubborn(List.of(), wrapper, true)) {
             ProcessHandle java = java(run);

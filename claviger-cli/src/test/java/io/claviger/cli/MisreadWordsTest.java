@@ -133,6 +133,8 @@ class MisreadWordsTest {
             --wait 1h 30 min x         | --wait 1h30min
             --wait 1 month x           | 'month' is not part of --wait
             --no-wait true x           | 'true' is not the value of --no-wait
+            --capacity 1 000 x         | '000' is not part of --capacity
+            x \\ y                      | only at the end of a line
             --skip No x                | Write --skip alone, or --skip=false
             --shared 1 x               | '1' is not the value of --shared
             --no-wait = true x         | '=' is not the value of --no-wait

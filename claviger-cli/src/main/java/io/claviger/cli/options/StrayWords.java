@@ -175,6 +175,9 @@ public final class StrayWords {
         if (text.equals("-")) {
             return Optional.of("'-' would be a lock. Write an option without a blank after its hyphens");
         }
+        if (text.equals("\\")) {
+            return Optional.of("'\\' would be a lock. It continues a command only at the end of a line");
+        }
         int equals = text.indexOf('=');
         String name = equals < 0 ? text : text.substring(0, equals);
         OptionSpec option =
@@ -204,6 +207,9 @@ public final class StrayWords {
                 && (text.startsWith("=") || Booleans.find(text).isPresent())) {
             return Optional.of(
                     "'" + text + "' is not the value of " + name + ". Write " + name + " alone, or " + name + "=false");
+        }
+        if (value != null && startsWithDigit(value) && text.length() == 3 && text.matches("0[0-9]+")) {
+            return Optional.of("'" + text + "' is not part of " + name + ". Write a number without blanks");
         }
         if (value == null || value.isEmpty() || option.typeInfo().getAuxiliaryTypes()[0] != Duration.class) {
             return Optional.empty();

@@ -1,11 +1,14 @@
 package io.claviger.cli.process;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A command that this JVM runs itself, on a system without the means for a {@link Supervisor}. The command gets only
@@ -26,6 +29,9 @@ final class ChildProcess implements CommandProcess {
               command=
             done
             """;
+
+    /** In a session of its own, the guard outlives a KILL to the process group. */
+    private static final String SETSID = "/usr/bin/setsid";
 
     /** These would end the JVM, or crash it. */
     private static final List<String> USER_SIGNALS = List.of("USR1", "USR2");
@@ -53,7 +59,9 @@ final class ChildProcess implements CommandProcess {
         try {
             ChildProcess child = startGuarded(builder, mark);
             USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.send(name)));
-            var unused = child.process.onExit().thenAccept(ended -> plan.onEnd().accept(ended.exitValue()));
+            // Without its guard, the command counts as ended by that signal. The tool then stops all of its processes.
+            var unused = CompletableFuture.anyOf(child.process.onExit(), child.guard.onExit())
+                    .thenAccept(ended -> plan.onEnd().accept(((Process) ended).exitValue()));
             return child;
         } catch (IOException e) {
             throw CannotRunException.of(plan.words().get(0), e);
@@ -61,7 +69,11 @@ final class ChildProcess implements CommandProcess {
     }
 
     private static ChildProcess startGuarded(ProcessBuilder command, String mark) throws IOException {
-        Process guard = new ProcessBuilder("/bin/sh", "-c", GUARD, "claviger-guard", mark)
+        List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, "lock-guard", mark));
+        if (new File(SETSID).canExecute()) {
+            words.add(0, SETSID);
+        }
+        Process guard = new ProcessBuilder(words)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
@@ -92,7 +104,7 @@ final class ChildProcess implements CommandProcess {
 
     @Override
     public boolean isAlive() {
-        return process.isAlive();
+        return process.isAlive() && guard.isAlive();
     }
 
     @Override

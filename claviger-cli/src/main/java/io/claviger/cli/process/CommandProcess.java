@@ -20,7 +20,7 @@ interface CommandProcess {
     /** See {@link LockedCommand#killAfter}. */
     default void killAfter(Supplier<Optional<Duration>> timeLeft) {}
 
-    /** Returns whether the process was killed because the time of {@link #killAfter} had passed. */
+    /** Returns whether a time of {@link #killAfter} has passed. */
     default boolean hasExpired() {
         return false;
     }

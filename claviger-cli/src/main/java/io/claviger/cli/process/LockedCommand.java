@@ -116,7 +116,7 @@ public final class LockedCommand {
     }
 
     /**
-     * Lets the supervisor kill the command when the lock ends, in case this JVM dies or stands still until then. Call
+     * Lets the watchdog kill the command when the lock ends, in case this JVM dies or stands still until then. Call
      * it again after the lock was renewed.
      *
      * @param timeLeft returns the time until the end; empty if the lock ends only with its connection
@@ -125,7 +125,7 @@ public final class LockedCommand {
         process.killAfter(timeLeft);
     }
 
-    /** Returns whether the command was killed because the time of {@link #killAfter} had passed. */
+    /** Returns whether a time of {@link #killAfter} has passed, so that the command is killed. */
     public boolean hasExpired() {
         return process.hasExpired();
     }

@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -31,16 +29,16 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
     private final IntConsumer onEnd;
     private final CountDownLatch answered = new CountDownLatch(1);
 
-    /** Sends the deadlines. The pipe fills up if the supervisor is stopped for hours, and the caller must not block. */
-    private final ExecutorService sender = Executors.newSingleThreadExecutor();
-
+    /** The uptime at which the watchdog kills the command; zero if there is none. */
     private Duration deadline = Duration.ZERO;
+
+    private boolean expired;
 
     private volatile boolean exists;
     private volatile @Nullable ProcessHandle handle;
     private volatile @Nullable CannotRunException failure;
     private volatile boolean ended;
-    private volatile String cause = "own";
+    private volatile boolean signalled;
 
     private SupervisedProcess(Supervisor supervisor, String program, IntConsumer onEnd) {
         this.supervisor = supervisor;
@@ -57,8 +55,8 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
         supervisor.listen(process);
         supervisor.send(words(plan.words(), supervisor.arguments())
                 + changes(environment)
-                + process.nextDeadline(plan.timeLeft()).orElse("")
-                + "start " + mark + " " + seconds(plan.grace()) + "\n");
+                + "start " + mark + " " + seconds(plan.grace()) + " "
+                + process.nextDeadline(plan.timeLeft()).orElse("") + "\n");
         process.awaitAnswer(plan.timeLeft().get());
         return process;
     }
@@ -122,7 +120,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
                 fail(CannotRunException.ofErrno(program, Integer.parseInt(message.get(1)), reason));
             }
             case "refused" -> fail(CannotRunException.notStarted(Integer.parseInt(message.get(1))));
-            case "ended" -> end(Integer.parseInt(message.get(1)), message.get(2));
+            case "ended" -> end(Integer.parseInt(message.get(1)), message.get(2).equals("signal"));
             default -> throw new IllegalStateException("unknown message of the supervisor: " + message);
         }
     }
@@ -130,7 +128,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
     /** The command counts as ended by a signal, so that the tool stops all of its processes. */
     @Override
     public void gone() {
-        end(KILLED, "signal");
+        end(KILLED, true);
         answered.countDown();
     }
 
@@ -138,12 +136,12 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
         failure = problem;
         answered.countDown();
         // If the caller has stopped waiting for the answer, it waits for the end.
-        end(problem.status(), "own");
+        end(problem.status(), false);
     }
 
-    private void end(int status, String why) {
+    private void end(int status, boolean bySignal) {
         if (!ended) {
-            cause = why;
+            signalled = bySignal;
             ended = true;
             onEnd.accept(status);
         }
@@ -165,31 +163,36 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
 
     @Override
     public boolean wasSignalled() {
-        return cause.equals("signal");
+        return signalled;
     }
 
     @Override
     public void killAfter(Supplier<Optional<Duration>> timeLeft) {
-        nextDeadline(timeLeft).ifPresent(line -> sender.execute(() -> supervisor.send(line)));
+        nextDeadline(timeLeft).ifPresent(time -> supervisor.tellWatchdog("deadline " + time + "\n"));
     }
 
     private Optional<String> nextDeadline(Supplier<Optional<Duration>> timeLeft) {
         // In this order, a pause between the two calls makes the deadline earlier, not later.
         Duration now = Proc.uptime();
+        expired |= hasPassed(now);
         Optional<Duration> next =
                 timeLeft.get().map(now::plus).filter(time -> time.compareTo(deadline.plus(DEADLINE_STEP)) > 0);
         deadline = next.orElse(deadline);
-        return next.map(time -> "deadline " + seconds(time) + "\n");
+        return next.map(SupervisedProcess::seconds);
+    }
+
+    private boolean hasPassed(Duration uptime) {
+        return !deadline.isZero() && uptime.compareTo(deadline) >= 0;
     }
 
     @Override
     public boolean hasExpired() {
-        return cause.equals("expired");
+        return expired || hasPassed(Proc.uptime());
     }
 
     @Override
     public void finish() {
-        sender.shutdown();
         supervisor.send("done\n");
+        supervisor.tellWatchdog("done\n");
     }
 }

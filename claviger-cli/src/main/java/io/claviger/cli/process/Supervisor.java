@@ -17,15 +17,16 @@ import org.jspecify.annotations.Nullable;
  * The connection to {@code lib/supervisor}, the parent of this JVM. The supervisor receives all signals, and starts the
  * command with the state of the caller.
  *
- * <p>Two pipes carry lines of words. Text is written as hexadecimal bytes, and times in seconds.
+ * <p>Two pipes carry lines of words. Text is written as hexadecimal bytes, and times in seconds. A third pipe leads to
+ * the watchdog, see {@code lib/Watchdog.pm}.
  *
  * <pre>
  * To the supervisor
  *   argument N          the next word of the command is argument N of this program, with its original bytes
  *   word TEXT           the next word of the command
  *   variable TEXT       NAME=VALUE sets a variable of the command; NAME removes it
- *   deadline UPTIME     kill the command at this value of /proc/uptime, unless a later deadline follows
- *   start MARK GRACE    start the command; if this JVM dies, stop it within the grace
+ *   start MARK GRACE [DEADLINE]
+ *                       start the command, unless /proc/uptime has reached the deadline
  *   done                this JVM may end; processes of the command continue
  * From the supervisor
  *   signal NAME         it got HUP, INT or TERM, and has passed it on if the command runs
@@ -33,13 +34,14 @@ import org.jspecify.annotations.Nullable;
  *   running             it runs the program
  *   failed ERRNO TEXT   the system refused the program
  *   refused STATUS      the command was not started, because of a signal or the deadline
- *   ended STATUS CAUSE  the command has ended; the cause is own, signal or expired
+ *   ended STATUS CAUSE  the command has ended; the cause is own or signal
  * </pre>
  */
 public final class Supervisor {
-    /** The launcher names the descriptors of the pipes in this property: the one to read, a comma, the one to write. */
+    /** The launcher names the descriptors of the pipes in this property, with commas: input, output, watchdog. */
     private static final String PROPERTY = "claviger.supervisor";
 
+    private static final String DESCRIPTORS = "/proc/self/fd/";
     private static final int BUFFER_BYTES = 256;
 
     private static @Nullable Supervisor current;
@@ -55,6 +57,7 @@ public final class Supervisor {
     private final List<String> arguments;
     private final FileChannel in;
     private final OutputStream out;
+    private final OutputStream watchdog;
 
     /** Until a tool handles signals, they end the JVM as they would without a supervisor. */
     private volatile Consumer<Signals.Kind> signals =
@@ -63,10 +66,11 @@ public final class Supervisor {
     private @Nullable Listener listener;
     private boolean gone;
 
-    private Supervisor(List<String> arguments, FileChannel in, OutputStream out) {
+    private Supervisor(List<String> arguments, FileChannel in, OutputStream out, OutputStream watchdog) {
         this.arguments = arguments;
         this.in = in;
         this.out = out;
+        this.watchdog = watchdog;
     }
 
     /** Connects to the supervisor, if one has started this JVM. Call it once, at the start of the main thread. */
@@ -75,12 +79,13 @@ public final class Supervisor {
         if (pipes == null) {
             return;
         }
-        int comma = pipes.indexOf(',');
+        String[] descriptors = pipes.split(",", -1);
         try {
             Supervisor supervisor = new Supervisor(
                     List.of(arguments),
-                    new FileInputStream("/proc/self/fd/" + pipes.substring(0, comma)).getChannel(),
-                    new FileOutputStream("/proc/self/fd/" + pipes.substring(comma + 1)));
+                    new FileInputStream(DESCRIPTORS + descriptors[0]).getChannel(),
+                    new FileOutputStream(DESCRIPTORS + descriptors[1]),
+                    new FileOutputStream(DESCRIPTORS + descriptors[2]));
             Thread reader = new Thread(supervisor::read, "supervisor");
             reader.setDaemon(true);
             reader.start();
@@ -112,12 +117,19 @@ public final class Supervisor {
         }
     }
 
-    /** Sends lines. <b>Blocks</b> if the supervisor is stopped and the pipe is full. */
     void send(String lines) {
+        write(out, lines);
+    }
+
+    void tellWatchdog(String line) {
+        write(watchdog, line);
+    }
+
+    private static void write(OutputStream pipe, String lines) {
         try {
-            out.write(lines.getBytes(StandardCharsets.US_ASCII));
-        } catch (IOException killed) {
-            // The reading thread reports the end of the supervisor.
+            pipe.write(lines.getBytes(StandardCharsets.US_ASCII));
+        } catch (IOException ended) {
+            // The reading thread reports the end of either process.
         }
     }
 
