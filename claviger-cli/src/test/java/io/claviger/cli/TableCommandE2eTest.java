@@ -154,7 +154,9 @@ class TableCommandE2eTest {
         InJvm run = InJvm.start(new ClientOpener(), eager, "table", "delete", table);
         assertThat(run.status()).isEqualTo(2);
         assertThat(run.err())
-                .isEqualTo("claviger table delete: cannot ask whether to delete the table '" + table
+                .isEqualTo("claviger table delete: ignoring CLAVIGER_YES. Write --yes on the command line: "
+                        + "a forgotten variable must not delete or overwrite anything\n"
+                        + "claviger table delete: cannot ask whether to delete the table '" + table
                         + "', because standard input is not a terminal. --yes deletes it without asking\n");
         assertThat(claviger("table", "list").out()).contains(table);
     }
