@@ -10,7 +10,6 @@ import io.claviger.cli.admin.WhyCommand;
 import io.claviger.cli.bench.BenchCommand;
 import io.claviger.cli.certs.CertsCommand;
 import io.claviger.cli.cluster.ClusterCommand;
-import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.ConnectionHelp;
@@ -19,7 +18,9 @@ import io.claviger.cli.doctor.DoctorCommand;
 import io.claviger.cli.kv.KvCommand;
 import io.claviger.cli.options.ArgumentRules;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.Declarations;
 import io.claviger.cli.options.EnvironmentNames;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.StrayWords;
@@ -39,12 +40,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.HelpCommand;
-import picocli.CommandLine.IFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -61,7 +61,7 @@ import picocli.CommandLine.RunLast;
             "  claviger ls                            see who holds which lock",
             ""
         },
-        customSynopsis = "claviger COMMAND")
+        usage = "claviger COMMAND")
 final class ClavigerCommand extends GroupCommand {
     /** The sub-commands, in the order of the help. */
     private static final List<Map.Entry<String, Class<?>>> COMMANDS = List.of(
@@ -116,13 +116,17 @@ final class ClavigerCommand extends GroupCommand {
     }
 
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {
-        CommandLine claviger = new CommandLine(new ClavigerCommand(), new Factory(context));
-        CommandSpec root = claviger.getCommandSpec()
+        Function<Class<?>, Object> factory = type -> create(type, context);
+        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory)
                 .addOption(OptionSpec.builder(ArgumentRules.VERSION)
                         .versionHelp(true)
                         .build());
+        CommandLine claviger = new CommandLine(root);
         for (Map.Entry<String, Class<?>> command : commands) {
-            claviger.addSubcommand(command.getKey(), command.getValue());
+            Class<?> type = command.getValue();
+            // HelpCommand is picocli's, with picocli's annotations.
+            Object declared = type == HelpCommand.class ? type : Declarations.ofCommand(type, factory);
+            claviger.addSubcommand(command.getKey(), declared);
         }
         complete(root, new ArgumentRules());
         Converters.register(claviger);
@@ -173,16 +177,14 @@ final class ClavigerCommand extends GroupCommand {
         command.subcommands().values().forEach(sub -> complete(sub.getCommandSpec(), rules));
     }
 
-    /** Creates commands and converters for picocli. Most commands need the {@link CliContext}. */
-    private record Factory(CliContext context) implements IFactory {
-        @Override
-        public <K> K create(Class<K> type) throws Exception {
-            if (!CliCommand.class.isAssignableFrom(type)) {
-                return CommandLine.defaultFactory().create(type);
-            }
-            Constructor<K> constructor = type.getDeclaredConstructor(CliContext.class);
+    /** Creates the object of a command. Most commands need the {@link CliContext}. */
+    private static Object create(Class<?> type, CliContext context) {
+        try {
+            Constructor<?> constructor = type.getDeclaredConstructors()[0];
             constructor.setAccessible(true);
-            return constructor.newInstance(context);
+            return constructor.getParameterCount() == 0 ? constructor.newInstance() : constructor.newInstance(context);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot create " + type, e);
         }
     }
 

@@ -1,16 +1,15 @@
 package io.claviger.cli;
 
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** {@code claviger completion}: prints a script with which a shell completes commands and options. */
 @Command(
@@ -22,15 +21,14 @@ import picocli.CommandLine.Spec;
             "  claviger completion fish | source    in fish",
             ""
         },
-        customSynopsis = "claviger completion [SHELL]")
+        usage = "claviger completion [SHELL]")
 final class CompletionCommand implements Callable<Integer> {
     private static final String FISH_TYPED = "__fish_seen_subcommand_from ";
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets this field.
+    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
     private CommandSpec spec;
 
-    @Parameters(paramLabel = "SHELL", arity = "0..1")
+    @Argument(label = "SHELL", optional = true)
     private String shell = "bash";
 
     @Override

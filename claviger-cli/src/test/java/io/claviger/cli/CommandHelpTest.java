@@ -108,22 +108,6 @@ class CommandHelpTest {
         assertThat(run.out()).isEmpty();
     }
 
-    /** See {@link io.claviger.cli.options.ArgumentRules} for the flags. */
-    @Test
-    void everyOptionTakesOneValue_alsoAFlag() {
-        assertThat(options(ClavigerCommand.commandLine(CONTEXT).getCommandSpec()))
-                .filteredOn(option -> !option.usageHelp() && !option.versionHelp())
-                .isNotEmpty()
-                .allSatisfy(option ->
-                        assertThat(option.arity()).as(option.longestName()).hasToString("1"));
-    }
-
-    private static Stream<OptionSpec> options(CommandSpec command) {
-        return Stream.concat(
-                command.options().stream(),
-                command.subcommands().values().stream().flatMap(sub -> options(sub.getCommandSpec())));
-    }
-
     @Test
     void allOptionsOfACommandAreOnItsLongPage() throws Exception {
         CommandSpec run = Objects.requireNonNull(

@@ -304,6 +304,15 @@ class LauncherE2eTest {
     }
 
     @Test
+    void commandsDoNotUseTheSlowAnnotationsOfPicocli() throws Exception {
+        Program.Result result = run(HOME, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "claviger", "run", "--help")
+                .await();
+        assertThat(result.out())
+                .contains("io.claviger.cli.options.Option source")
+                .doesNotContain("picocli.CommandLine$Option source", "picocli.CommandLine$Command source");
+    }
+
+    @Test
     void doLoadsNeitherPicocliNorNettyNorLogging() throws Exception {
         Program.Result result = run(HOME, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "tcpnetlock_do", "--help")
                 .await();

@@ -5,6 +5,9 @@ import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
@@ -21,9 +24,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger history}: lists what happened to the locks. */
 @Command(
@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
             "  claviger history db/migrate   to one lock",
             ""
         },
-        customSynopsis = "claviger history [options] [NAME]",
+        usage = "claviger history [options] [NAME]",
         description = "Shows losses, commands of claviger run, and other grants of a second or more.")
 public final class HistoryCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
@@ -48,13 +48,13 @@ public final class HistoryCommand extends AdminCommand {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Mixin
+    @OptionGroup
     private final LiteralOption literal = new LiteralOption();
 
-    @Parameters(paramLabel = "NAME", arity = "0..1")
+    @Argument(label = "NAME", optional = true)
     private String name = "";
 
     HistoryCommand(CliContext context) {

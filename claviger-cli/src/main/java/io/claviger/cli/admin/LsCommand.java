@@ -4,6 +4,9 @@ import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
@@ -13,9 +16,6 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger ls}: lists the locks in use. */
 @Command(
@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
             "  claviger ls db/    those whose names begin with db/",
             ""
         },
-        customSynopsis = "claviger ls [options] [PREFIX]")
+        usage = "claviger ls [options] [PREFIX]")
 public final class LsCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("NAME", Align.CUT),
@@ -35,13 +35,13 @@ public final class LsCommand extends AdminCommand {
             new Column("HELD FOR", Align.RIGHT),
             new Column("WAITERS", Align.RIGHT));
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Mixin
+    @OptionGroup
     private final LiteralOption literal = new LiteralOption();
 
-    @Parameters(paramLabel = "PREFIX", arity = "0..1")
+    @Argument(label = "PREFIX", optional = true)
     private String prefix = "";
 
     LsCommand(CliContext context) {

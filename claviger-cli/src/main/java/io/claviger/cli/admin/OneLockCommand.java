@@ -5,24 +5,24 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.command.LockNames;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Report;
 import java.util.List;
 import java.util.Optional;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** Base class of the commands that show one lock. Their JSON output is the same. */
 abstract class OneLockCommand extends AdminCommand {
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Mixin
+    @OptionGroup
     private final LiteralOption literal = new LiteralOption();
 
-    @Parameters(paramLabel = "NAME")
+    @Argument(label = "NAME")
     private String lock = "";
 
     OneLockCommand(CliContext context) {

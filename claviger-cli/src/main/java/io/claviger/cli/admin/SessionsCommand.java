@@ -3,6 +3,8 @@ package io.claviger.cli.admin;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
@@ -11,14 +13,12 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Session;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code claviger sessions}: lists the sessions of clients that are connected or may reconnect. */
 @Command(
         name = "sessions",
         header = {"List the clients that are connected or may still reconnect.", ""},
-        customSynopsis = "claviger sessions [options]",
+        usage = "claviger sessions [options]",
         description = "The locks of a session end with it. CLAIMS counts its locks and waiting requests.")
 public final class SessionsCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
@@ -29,7 +29,7 @@ public final class SessionsCommand extends AdminCommand {
             new Column("ENDS IN", Align.RIGHT),
             new Column("CLAIMS", Align.RIGHT));
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
     SessionsCommand(CliContext context) {

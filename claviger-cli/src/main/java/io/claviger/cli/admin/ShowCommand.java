@@ -1,6 +1,7 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Table.Align;
@@ -10,14 +11,13 @@ import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import java.util.List;
-import picocli.CommandLine.Command;
 
 /** {@code claviger show}: shows a lock with its holders and waiters. */
 @Command(
         name = "show",
         header = {"Show all holders of a lock with their tokens, and all waiters.", "", "  claviger show db/migrate", ""
         },
-        customSynopsis = "claviger show [options] NAME")
+        usage = "claviger show [options] NAME")
 public final class ShowCommand extends OneLockCommand {
     private static final List<Column> HOLDERS = List.of(
             new Column("HOLDER", Align.CUT),

@@ -3,22 +3,22 @@ package io.claviger.cli.admin;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import java.io.PrintWriter;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code claviger status}: shows the version, the fronts and the counters of a server. */
 @Command(
         name = "status",
         header = {"Show a server's version, ports, connections and memory.", ""},
-        customSynopsis = "claviger status [options]")
+        usage = "claviger status [options]")
 public final class StatusCommand extends AdminCommand {
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
     StatusCommand(CliContext context) {

@@ -4,8 +4,12 @@ import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.command.LockNames;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
@@ -16,10 +20,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger unlock}: revokes a lock from its holders. */
 @Command(
@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
             "  claviger unlock nightly --all --wait 1m    and wait until it has stopped",
             ""
         },
-        customSynopsis = "claviger unlock [options] NAME (--all | --token T | --key K)",
+        usage = "claviger unlock [options] NAME (--all | --token T | --key K)",
         description = {
             "The next client gets the lock when the holder has confirmed that it stopped, or when the lease of the holder"
                     + " has ended."
@@ -46,28 +46,25 @@ public final class UnlockCommand extends AdminCommand {
 
     private static final long LOOK_EVERY_MILLIS = 100;
 
-    @Option(names = "--all", arity = "1", description = "revoke it from all holders. The waiting clients stay")
+    @Option(name = "--all", description = "revoke it from all holders. The waiting clients stay")
     private boolean all;
 
-    @Option(
-            names = "--token",
-            paramLabel = "T",
-            description = "only from the holder with this token, see claviger show")
+    @Option(name = "--token", label = "T", description = "only from the holder with this token, see claviger show")
     private Optional<Long> token = Optional.empty();
 
-    @Option(names = "--key", paramLabel = "K", description = "only from the holder with this CLAVIGER_KEY")
+    @Option(name = "--key", label = "K", description = "only from the holder with this CLAVIGER_KEY")
     private Optional<String> key = Optional.empty();
 
-    @Option(names = "--wait", paramLabel = "30s", description = "wait until the lock is free, up to this long")
+    @Option(name = "--wait", label = "30s", description = "wait until the lock is free, up to this long")
     private Duration wait = Duration.ZERO;
 
-    @Option(names = "--now", arity = "1", description = "free the lock at once, even if the holder still works")
+    @Option(name = "--now", description = "free the lock at once, even if the holder still works")
     private boolean now;
 
-    @Mixin
+    @OptionGroup
     private final LiteralOption literal = new LiteralOption();
 
-    @Parameters(paramLabel = "NAME")
+    @Argument(label = "NAME")
     private String lock = "";
 
     UnlockCommand(CliContext context) {

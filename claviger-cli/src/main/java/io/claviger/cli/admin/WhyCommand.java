@@ -1,6 +1,7 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -9,13 +10,12 @@ import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.internal.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
-import picocli.CommandLine.Command;
 
 /** {@code claviger why}: explains in sentences why a lock is not free. */
 @Command(
         name = "why",
         header = {"Say who holds a lock, for how long, and who waits for it.", "", "  claviger why db/migrate", ""},
-        customSynopsis = "claviger why [options] NAME")
+        usage = "claviger why [options] NAME")
 public final class WhyCommand extends OneLockCommand {
     private static final int MAX_TOLD = 10;
 

@@ -9,6 +9,9 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
@@ -25,9 +28,6 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code claviger bench}: measures how fast a server handles the locks of this client. */
 @Command(
@@ -38,20 +38,20 @@ import picocli.CommandLine.Option;
             "  claviger bench --url lock1",
             ""
         },
-        customSynopsis = "claviger bench [options]",
+        usage = "claviger bench [options]",
         description = "Takes about 20 seconds. Uses new locks, whose names begin with claviger-bench/.")
 public final class BenchCommand extends AdminCommand {
     private static final String PREFIX = "claviger-bench/";
     private static final Duration WARM_UP = Duration.ofSeconds(2);
     private static final int MAX_THREADS = 1_000;
 
-    @Option(names = "--duration", paramLabel = "5s", description = "how long each of the three parts lasts")
+    @Option(name = "--duration", label = "5s", description = "how long each of the three parts lasts")
     private Duration duration = Duration.ofSeconds(5);
 
-    @Option(names = "--threads", paramLabel = "16", description = "how many threads use locks at the same time")
+    @Option(name = "--threads", label = "16", description = "how many threads use locks at the same time")
     private int threads = 16;
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
     /** The load that runs now. The next field is the signal that stopped it. */

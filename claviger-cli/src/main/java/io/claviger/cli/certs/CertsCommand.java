@@ -1,7 +1,7 @@
 package io.claviger.cli.certs;
 
 import io.claviger.cli.command.GroupCommand;
-import picocli.CommandLine.Command;
+import io.claviger.cli.options.Command;
 
 /** {@code claviger certs}: groups the commands for certificates. */
 @Command(
@@ -13,6 +13,6 @@ import picocli.CommandLine.Command;
             "  claviger certs renew lock1 lock2    a new certificate, for both hosts",
             ""
         },
-        customSynopsis = "claviger certs COMMAND",
+        usage = "claviger certs COMMAND",
         subcommands = {CertsInitCommand.class, CertsRenewCommand.class})
 public final class CertsCommand extends GroupCommand {}

@@ -1,7 +1,9 @@
 package io.claviger.cli.certs;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.ClientFiles;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.ConfigFile;
 import io.claviger.cli.options.YamlNames;
 import io.claviger.cli.output.TerminalText;
@@ -21,8 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /**
  * {@code claviger certs init}: makes a CA, a certificate for servers and one for clients, a password, and the
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
             "  claviger certs init lock1 lock2 lock3    for a cluster on three hosts",
             ""
         },
-        customSynopsis = "claviger certs init [options] HOST...",
+        usage = "claviger certs init [options] HOST...",
         footer = "HOST is a name or an address by which clients reach a server.")
 final class CertsInitCommand extends FilesCommand {
     private static final String PASSWORD = "password";
@@ -59,7 +59,7 @@ final class CertsInitCommand extends FilesCommand {
             password-file: password
             """;
 
-    @Parameters(paramLabel = "HOST", arity = "1..*")
+    @Argument(label = "HOST")
     private List<String> hosts = List.of();
 
     CertsInitCommand(CliContext context) {

@@ -1,6 +1,8 @@
 package io.claviger.cli.certs;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
@@ -12,8 +14,6 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger certs renew}: replaces the certificate of the servers. Clients trust the new one as well. */
 @Command(
@@ -25,10 +25,10 @@ import picocli.CommandLine.Parameters;
             "  claviger certs renew lock1 lock2 lock4    for these hosts",
             ""
         },
-        customSynopsis = "claviger certs renew [options] [HOST...]",
+        usage = "claviger certs renew [options] [HOST...]",
         footer = "Copy server.pem to all servers. They use it without a restart.")
 final class CertsRenewCommand extends FilesCommand {
-    @Parameters(paramLabel = "HOST", arity = "0..*")
+    @Argument(label = "HOST", optional = true)
     private List<String> hosts = List.of();
 
     CertsRenewCommand(CliContext context) {

@@ -4,6 +4,7 @@ import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Optional;
-import picocli.CommandLine.Option;
 
 /** Base class of the commands that write certificates. */
 @CommandLineOnly
@@ -23,15 +23,12 @@ abstract class FilesCommand extends CliCommand {
 
     static final String SERVER = "server.pem";
 
-    @Option(
-            names = "--dir",
-            paramLabel = "DIR",
-            description = "the directory for the files (default: ~/.config/claviger)")
+    @Option(name = "--dir", label = "DIR", description = "the directory for the files (default: ~/.config/claviger)")
     private Optional<Path> directory = Optional.empty();
 
     @Option(
-            names = "--days",
-            paramLabel = "825",
+            name = "--days",
+            label = "825",
             description =
                     "how long the server's certificate is valid (default: 3650, or as before). Apple's systems accept up to 825")
     private Optional<Integer> days = Optional.empty();

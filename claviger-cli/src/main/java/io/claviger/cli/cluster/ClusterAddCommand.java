@@ -1,21 +1,21 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger cluster add}: adds a node to a cluster. */
 @Command(
         name = "add",
         header = {"Add a node to the cluster.", ""},
-        customSynopsis = "claviger cluster add [options] NODE=HOST:PORT",
+        usage = "claviger cluster add [options] NODE=HOST:PORT",
         description = "Start the node first, with all nodes in its --cluster, also itself.")
 final class ClusterAddCommand extends NodesCommand {
-    @Parameters(paramLabel = "NODE=HOST:PORT")
+    @Argument(label = "NODE=HOST:PORT")
     private String node = "";
 
     ClusterAddCommand(CliContext context) {

@@ -1,7 +1,7 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.GroupCommand;
-import picocli.CommandLine.Command;
+import io.claviger.cli.options.Command;
 
 /** {@code claviger cluster}: groups the commands for the nodes of a cluster. */
 @Command(
@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
             "  claviger cluster remove d                   a node that you no longer need",
             ""
         },
-        customSynopsis = "claviger cluster COMMAND",
+        usage = "claviger cluster COMMAND",
         subcommands = {
             ClusterStatusCommand.class,
             ClusterAddCommand.class,

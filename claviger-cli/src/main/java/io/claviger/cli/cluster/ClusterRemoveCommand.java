@@ -1,20 +1,20 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger cluster remove}: removes a node from a cluster. */
 @Command(
         name = "remove",
         header = {"Remove a node from the cluster.", ""},
-        customSynopsis = "claviger cluster remove [options] NODE",
+        usage = "claviger cluster remove [options] NODE",
         description = "At least three nodes must remain. Stop the node afterwards.")
 final class ClusterRemoveCommand extends NodesCommand {
-    @Parameters(paramLabel = "NODE")
+    @Argument(label = "NODE")
     private String node = "";
 
     ClusterRemoveCommand(CliContext context) {

@@ -1,20 +1,20 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger cluster replace}: lets a node back in whose data directory is new. */
 @Command(
         name = "replace",
         header = {"Add a node to the cluster again after it has lost its disk.", ""},
-        customSynopsis = "claviger cluster replace [options] NODE",
+        usage = "claviger cluster replace [options] NODE",
         description = "Start the node first, with the same options and an empty data directory.")
 final class ClusterReplaceCommand extends NodesCommand {
-    @Parameters(paramLabel = "NODE")
+    @Argument(label = "NODE")
     private String node = "";
 
     ClusterReplaceCommand(CliContext context) {

@@ -1,16 +1,16 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Command;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
-import picocli.CommandLine.Command;
 
 /** {@code claviger cluster status}: shows the nodes of a cluster. */
 @Command(
         name = "status",
         header = {"Show the nodes of the cluster, and which one is the leader.", ""},
-        customSynopsis = "claviger cluster status [options]")
+        usage = "claviger cluster status [options]")
 final class ClusterStatusCommand extends NodesCommand {
     ClusterStatusCommand(CliContext context) {
         super(context);

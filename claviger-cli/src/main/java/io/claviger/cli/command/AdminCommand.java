@@ -1,12 +1,12 @@
 package io.claviger.cli.command;
 
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.ShellWords;
-import picocli.CommandLine.Mixin;
 
 /** Base class of the commands that inspect or administer a server. */
 public abstract class AdminCommand extends CliCommand {
-    @Mixin
+    @OptionGroup
     protected final ConnectionOptions connection = new ConnectionOptions();
 
     protected AdminCommand(CliContext context) {

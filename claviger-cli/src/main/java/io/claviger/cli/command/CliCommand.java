@@ -11,7 +11,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Base class of all commands. If the server cannot be reached or refuses the request, a command prints one line and ends
@@ -23,8 +22,7 @@ public abstract class CliCommand implements Callable<Integer> {
 
     protected final CliContext context;
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets this field.
+    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
     protected CommandSpec spec;
 
     protected CliCommand(CliContext context) {

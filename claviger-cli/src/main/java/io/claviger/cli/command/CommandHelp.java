@@ -1,5 +1,6 @@
 package io.claviger.cli.command;
 
+import io.claviger.cli.options.Heading;
 import io.claviger.cli.output.TerminalText;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,15 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The help of a command: examples, usage, options in groups, exit status. A group is a class of options with an
- * {@link Command#optionListHeading}. The page of {@value #ALL} also has the rarely used groups and the description.
+ * The help of a command: examples, usage, options in groups, exit status. A group is a class of options with a
+ * {@link Heading}. The page of {@value #ALL} also has the rarely used groups and the description.
  */
 public final class CommandHelp extends Help {
     public static final String ALL = "--help-all";
@@ -72,10 +72,8 @@ public final class CommandHelp extends Help {
             own.removeAll(mixin.options());
             addGroups(mixin, groups);
         }
-        // The annotation is read, because picocli's model gives a command the heading of its first mixin.
-        Command declared = spec.userObject().getClass().getAnnotation(Command.class);
-        String heading =
-                declared == null || declared.optionListHeading().isEmpty() ? "Options" : declared.optionListHeading();
+        Heading declared = spec.userObject().getClass().getAnnotation(Heading.class);
+        String heading = declared == null ? "Options" : declared.value();
         groups.computeIfAbsent(heading, none -> new ArrayList<>()).addAll(own);
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.cli.command;
 
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 
 /** The page {@code claviger help connection}. It is a hidden command, so that picocli prints it like the others. */
 @Command(
@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
             "                                          a DynamoDB table instead of a server",
             ""
         },
-        customSynopsis = "claviger COMMAND [options]",
+        usage = "claviger COMMAND [options]",
         footer = {
             "Every option can be a variable: --tls-ca FILE is CLAVIGER_TLS_CA=FILE.",
             "It can also be a line in ~/.config/claviger/client.yaml: tls-ca: FILE"
@@ -25,6 +25,6 @@ public final class ConnectionHelp extends GroupCommand {
     public static final String NAME = "connection";
 
     @SuppressWarnings({"UnusedVariable", "unused"}) // The help lists these options.
-    @Mixin
+    @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
 }

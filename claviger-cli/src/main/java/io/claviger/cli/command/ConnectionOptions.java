@@ -2,53 +2,47 @@ package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** The options of every command that uses a server. */
-@Command(optionListHeading = CommandHelp.CONNECTION)
+@Heading(CommandHelp.CONNECTION)
 public final class ConnectionOptions {
     @Option(
-            names = "--url",
-            paramLabel = "HOST[:PORT]",
+            name = "--url",
+            label = "HOST[:PORT]",
             description = "the server (default localhost:7654), or dynamodb:TABLE")
     String url = Connection.DEFAULT_URL;
 
-    @Option(names = "--password-file", paramLabel = "FILE", description = "a file with the server's password")
+    @Option(name = "--password-file", label = "FILE", description = "a file with the server's password")
     Optional<Path> passwordFile = Optional.empty();
 
-    @Option(
-            names = "--password",
-            paramLabel = "TEXT",
-            description = "the password itself, visible in the list of processes")
+    @Option(name = "--password", label = "TEXT", description = "the password itself, visible in the list of processes")
     Optional<String> password = Optional.empty();
 
-    @Option(names = "--tls-ca", paramLabel = "FILE", description = "encrypt, and trust the CAs in this file (PEM)")
+    @Option(name = "--tls-ca", label = "FILE", description = "encrypt, and trust the CAs in this file (PEM)")
     Optional<Path> tlsCa = Optional.empty();
 
-    @Option(names = "--tls", arity = "1", description = "encrypt, and trust the CAs that Java trusts")
+    @Option(name = "--tls", description = "encrypt, and trust the CAs that Java trusts")
     Optional<Boolean> tls = Optional.empty();
 
-    @Option(names = "--tls-cert", paramLabel = "FILE", description = "encrypt, and send this certificate (PEM)")
+    @Option(name = "--tls-cert", label = "FILE", description = "encrypt, and send this certificate (PEM)")
     Optional<Path> tlsCert = Optional.empty();
 
-    @Option(names = "--tls-key", paramLabel = "FILE", description = "the private key of --tls-cert (PEM)")
+    @Option(name = "--tls-key", label = "FILE", description = "the private key of --tls-cert (PEM)")
     Optional<Path> tlsKey = Optional.empty();
 
-    @Option(
-            names = "--connect-timeout",
-            paramLabel = "5s",
-            description = "the timeout for connecting (exit status 125)")
+    @Option(name = "--connect-timeout", label = "5s", description = "the timeout for connecting (exit status 125)")
     Optional<Duration> connectTimeout = Optional.empty();
 
     @Option(
-            names = "--label",
-            paramLabel = "TEXT",
+            name = "--label",
+            label = "TEXT",
             converter = Converters.Word.class,
             description = "how others see this client, instead of user and host")
     Optional<String> label = Optional.empty();

@@ -1,9 +1,9 @@
 package io.claviger.cli.command;
 
-import picocli.CommandLine.Option;
+import io.claviger.cli.options.Option;
 
 /** The option {@code --json}. */
 public final class JsonOption {
-    @Option(names = "--json", arity = "1", description = "print one JSON document")
+    @Option(name = "--json", description = "print one JSON document")
     public boolean json;
 }

@@ -1,18 +1,18 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.options.SuspectNames;
 import java.util.function.BooleanSupplier;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /**
  * The option of the commands that take the name of a lock or the key of a record. A command that only looks a name up
  * checks it after it has found nothing, because a name that exists is no mistake.
  */
-@Command(optionListHeading = CommandHelp.MORE)
+@Heading(CommandHelp.MORE)
 public final class LiteralOption {
-    @Option(names = SuspectNames.LITERAL, arity = "1", description = "accept names that look like mistakes")
+    @Option(name = SuspectNames.LITERAL, description = "accept names that look like mistakes")
     private boolean literal;
 
     /**

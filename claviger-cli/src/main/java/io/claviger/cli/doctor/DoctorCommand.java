@@ -4,8 +4,11 @@ import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ClientFiles;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.options.YamlNames;
@@ -24,10 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger doctor}: checks the configuration of this host, its server, and the servers that it uses. */
 @Command(
@@ -39,18 +39,18 @@ import picocli.CommandLine.Parameters;
             "  claviger doctor /srv/server.yaml  with a server that has this configuration",
             ""
         },
-        customSynopsis = "claviger doctor [options] [FILE]",
+        usage = "claviger doctor [options] [FILE]",
         description = {
             "It checks the server that this host uses. It also checks a server on this host: the one that FILE configures,"
                     + " or else the server.yaml in ~/.config/claviger and in /etc/claviger."
         },
         footer = "Exit status: 0 no fault, 1 a fault was found.",
-        exitCodeOnInvalidInput = 1)
+        usageStatus = 1)
 public final class DoctorCommand extends CliCommand {
-    @Mixin
+    @OptionGroup
     private final ConnectionOptions connection = new ConnectionOptions();
 
-    @Parameters(paramLabel = "FILE", arity = "0..1")
+    @Argument(label = "FILE", optional = true)
     private Optional<Path> file = Optional.empty();
 
     DoctorCommand(CliContext context) {

@@ -1,9 +1,9 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
 import java.util.OptionalLong;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 /**
  * {@code claviger kv cas}: writes a record if it still has the expected version. The version is an argument, so it
@@ -19,16 +19,16 @@ import picocli.CommandLine.Parameters;
             "  claviger kv cas counter 0 1          creates the record, if there is none",
             ""
         },
-        customSynopsis = "claviger kv cas [options] KEY VERSION VALUE",
+        usage = "claviger kv cas [options] KEY VERSION VALUE",
         footer = StoreCommand.EXIT_STATUS)
 final class KvCasCommand extends StoreWriteCommand {
-    @Parameters(index = "0", paramLabel = "KEY")
+    @Argument(index = 0, label = "KEY")
     private String key = "";
 
-    @Parameters(index = "1", paramLabel = "VERSION")
+    @Argument(index = 1, label = "VERSION")
     private long version;
 
-    @Parameters(index = "2", paramLabel = "VALUE")
+    @Argument(index = 2, label = "VALUE")
     private String value = "";
 
     KvCasCommand(CliContext context) {

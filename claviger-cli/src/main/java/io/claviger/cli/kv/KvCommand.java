@@ -1,7 +1,7 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.GroupCommand;
-import picocli.CommandLine.Command;
+import io.claviger.cli.options.Command;
 
 /** {@code claviger kv}: groups the commands of the key-value store. */
 @Command(
@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
             "  claviger kv get last-run",
             ""
         },
-        customSynopsis = "claviger kv COMMAND",
+        usage = "claviger kv COMMAND",
         subcommands = {
             KvGetCommand.class,
             KvPutCommand.class,

@@ -1,28 +1,28 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.kv.KeyValueStore;
 import java.util.OptionalLong;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger kv delete}: deletes a record. */
 @Command(
         name = "delete",
         header = {"Delete a record.", "", "  claviger kv delete last-run", ""},
-        customSynopsis = "claviger kv delete [options] KEY",
+        usage = "claviger kv delete [options] KEY",
         footer = StoreCommand.EXIT_STATUS)
 final class KvDeleteCommand extends StoreCommand {
-    @Mixin
+    @OptionGroup
     private final StoreConditions.OnVersion onVersion = new StoreConditions.OnVersion();
 
-    @Mixin
+    @OptionGroup
     private final StoreConditions.Holding holding = new StoreConditions.Holding();
 
-    @Parameters(paramLabel = "KEY")
+    @Argument(label = "KEY")
     private String key = "";
 
     KvDeleteCommand(CliContext context) {

@@ -3,6 +3,9 @@ package io.claviger.cli.kv;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Terminal;
@@ -10,9 +13,6 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.SystemError;
 import io.claviger.kv.Entry;
 import java.io.IOException;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger kv get}: prints the value of a record, byte for byte. */
 @Command(
@@ -24,14 +24,14 @@ import picocli.CommandLine.Parameters;
             "  claviger kv get last-run --json    also its version, and when it expires",
             ""
         },
-        customSynopsis = "claviger kv get [options] KEY",
+        usage = "claviger kv get [options] KEY",
         description = "The value is printed byte for byte. Only on a terminal, a line end follows.",
         footer = StoreCommand.EXIT_STATUS)
 final class KvGetCommand extends StoreCommand {
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Parameters(paramLabel = "KEY")
+    @Argument(label = "KEY")
     private String key = "";
 
     KvGetCommand(CliContext context) {

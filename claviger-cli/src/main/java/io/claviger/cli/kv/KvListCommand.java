@@ -2,6 +2,9 @@ package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
@@ -11,9 +14,6 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import java.util.List;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger kv list}: lists the records in the order of their keys. */
 @Command(
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "  claviger kv list app/    those whose keys begin with app/",
             ""
         },
-        customSynopsis = "claviger kv list [options] [PREFIX]",
+        usage = "claviger kv list [options] [PREFIX]",
         footer = StoreCommand.EXIT_STATUS)
 final class KvListCommand extends StoreCommand {
     private static final int LONGEST_SHOWN = 60;
@@ -36,10 +36,10 @@ final class KvListCommand extends StoreCommand {
             new Column("ENDS IN", Align.RIGHT),
             new Column("VALUE", Align.CUT));
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Parameters(paramLabel = "PREFIX", arity = "0..1")
+    @Argument(label = "PREFIX", optional = true)
     private String prefix = "";
 
     KvListCommand(CliContext context) {

@@ -1,9 +1,9 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.OptionGroup;
 
 /** {@code claviger kv put}: writes a record. */
 @Command(
@@ -15,17 +15,17 @@ import picocli.CommandLine.Parameters;
             "  claviger kv put report - <report.txt    the value from standard input",
             ""
         },
-        customSynopsis = "claviger kv put [options] KEY VALUE",
+        usage = "claviger kv put [options] KEY VALUE",
         description = "Write -- before a key or value that begins with a hyphen.",
         footer = StoreCommand.EXIT_STATUS)
 final class KvPutCommand extends StoreWriteCommand {
-    @Mixin
+    @OptionGroup
     private final StoreConditions.OnVersion onVersion = new StoreConditions.OnVersion();
 
-    @Parameters(index = "0", paramLabel = "KEY")
+    @Argument(index = 0, label = "KEY")
     private String key = "";
 
-    @Parameters(index = "1", paramLabel = "VALUE")
+    @Argument(index = 1, label = "VALUE")
     private String value = "";
 
     KvPutCommand(CliContext context) {

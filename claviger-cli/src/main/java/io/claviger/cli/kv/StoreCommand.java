@@ -11,20 +11,20 @@ import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.KeyValueStore;
-import picocli.CommandLine.Mixin;
 
 /** Base class of the key-value commands. Opens the store, and turns failures into messages and exit statuses. */
 abstract class StoreCommand extends CliCommand {
     /** The last line of the help. */
     static final String EXIT_STATUS = "Exit status: 0 done, 1 no such record or version, 123 refused, 125 no server.";
 
-    @Mixin
+    @OptionGroup
     private final ConnectionOptions connection = new ConnectionOptions();
 
-    @Mixin
+    @OptionGroup
     final LiteralOption literal = new LiteralOption();
 
     StoreCommand(CliContext context) {

@@ -4,6 +4,7 @@ import io.claviger.FencingToken;
 import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
 import io.claviger.engine.Limits;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import picocli.CommandLine.Option;
 
 /** The options for writing and deleting records. */
 final class StoreConditions {
@@ -27,8 +27,8 @@ final class StoreConditions {
         private static final Pattern GRANT = Pattern.compile("(.+):([1-9][0-9]{0,15})", Pattern.DOTALL);
 
         @Option(
-                names = "--if-holding",
-                paramLabel = "NAME:TOKEN",
+                name = "--if-holding",
+                label = "NAME:TOKEN",
                 description = "only while this lock is held with this token")
         private Optional<String> grant = Optional.empty();
 
@@ -59,7 +59,7 @@ final class StoreConditions {
     /** The condition on the version, for commands that have no version among their arguments. */
     @CommandLineOnly
     static final class OnVersion {
-        @Option(names = "--if-version", paramLabel = "V", description = "only if the record has this version (0: none)")
+        @Option(name = "--if-version", label = "V", description = "only if the record has this version (0: none)")
         private Optional<Long> version = Optional.empty();
 
         OptionalLong expected() {
@@ -70,13 +70,10 @@ final class StoreConditions {
     /** The form and the time to live of a written value. */
     @CommandLineOnly
     static final class Content {
-        @Option(names = "--ttl", paramLabel = "2h", description = "the record expires after this time (default: never)")
+        @Option(name = "--ttl", label = "2h", description = "the record expires after this time (default: never)")
         private Optional<Duration> ttl = Optional.empty();
 
-        @Option(
-                names = "--form",
-                paramLabel = "json",
-                description = "check the value: text or json (default: any bytes)")
+        @Option(name = "--form", label = "json", description = "check the value: text or json (default: any bytes)")
         Value.Form form = Value.Form.BYTES;
 
         PutOptions options() {

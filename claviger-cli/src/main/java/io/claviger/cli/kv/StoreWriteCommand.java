@@ -3,6 +3,7 @@ package io.claviger.cli.kv;
 import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -10,17 +11,16 @@ import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import java.util.Optional;
 import java.util.OptionalLong;
-import picocli.CommandLine.Mixin;
 
 /** Base class of {@code kv put} and {@code kv cas}. Writes one record and prints its new version. */
 abstract class StoreWriteCommand extends StoreCommand {
-    @Mixin
+    @OptionGroup
     private final StoreConditions.Content content = new StoreConditions.Content();
 
-    @Mixin
+    @OptionGroup
     private final StoreConditions.Holding holding = new StoreConditions.Holding();
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
     StoreWriteCommand(CliContext context) {

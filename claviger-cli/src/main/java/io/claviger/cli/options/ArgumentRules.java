@@ -16,9 +16,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * <ul>
  *   <li>Options may stand before the name of their command: {@code claviger --url lock1 ls}.
  *   <li>A flag has a value only after an equals sign. In {@code --no-wait=false} the flag has a value. In
- *       {@code --no-wait nightly} the second word is the name of a lock. Each flag is declared with
- *       {@code arity = "1"}, and gets {@code true} here if it stands alone. picocli would give it the opposite of its
- *       default, which can come from the environment.
+ *       {@code --no-wait nightly} the second word is the name of a lock.
  *   <li>{@code -V} and {@code --version} ask for the version, but only before the first argument. In
  *       {@code run nightly ./backup.sh -V}, the {@code --} was forgotten, and status 0 would hide that the job has not
  *       run. They are not declared options, because picocli would then refuse them as values, such as a password.

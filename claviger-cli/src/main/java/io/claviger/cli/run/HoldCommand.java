@@ -7,16 +7,16 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.TerminalText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger hold}: takes a lock and holds it until a signal arrives. */
 @Command(
@@ -28,20 +28,20 @@ import picocli.CommandLine.Parameters;
             "  claviger hold --until-eof deploy    until standard input ends",
             ""
         },
-        customSynopsis = "claviger hold [options] NAME",
+        usage = "claviger hold [options] NAME",
         description = "Every option can be a variable: --no-wait is CLAVIGER_NO_WAIT=true.",
         footer = "Exit status: 0 released, 122 lock lost, 123 not granted, 125 no server.")
 public final class HoldCommand extends CliCommand {
-    @Mixin
+    @OptionGroup
     private final LockingOptions locking = new LockingOptions();
 
-    @Mixin
+    @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
 
-    @Option(names = "--until-eof", arity = "1", description = "release the lock also when standard input ends")
+    @Option(name = "--until-eof", description = "release the lock also when standard input ends")
     private boolean untilEof;
 
-    @Parameters(paramLabel = "NAME")
+    @Argument(label = "NAME")
     private String lock = "";
 
     HoldCommand(CliContext context) {

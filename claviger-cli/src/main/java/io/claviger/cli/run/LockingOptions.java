@@ -2,24 +2,24 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import java.time.Duration;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** The options for taking and holding locks, in the groups of the help. {@link LockSelection} checks them. */
 final class LockingOptions {
-    @Mixin
+    @OptionGroup
     final Waiting waiting;
 
-    @Mixin
+    @OptionGroup
     final Kind kind = new Kind();
 
-    @Mixin
+    @OptionGroup
     final More more = new More();
 
-    @Mixin
+    @OptionGroup
     final LiteralOption literal = new LiteralOption();
 
     LockingOptions() {
@@ -30,15 +30,15 @@ final class LockingOptions {
         this.waiting = waiting;
     }
 
-    @Command(optionListHeading = "Waiting")
+    @Heading("Waiting")
     static class Waiting {
-        @Option(names = "--wait", paramLabel = "30s", description = "give up after this time (exit status 123)")
+        @Option(name = "--wait", label = "30s", description = "give up after this time (exit status 123)")
         Optional<Duration> limit = Optional.empty();
 
-        @Option(names = "--no-wait", arity = "1", description = "give up at once if the lock is taken (123)")
+        @Option(name = "--no-wait", description = "give up at once if the lock is taken (123)")
         boolean noWait;
 
-        @Option(names = "--at-least", paramLabel = "10m", description = "keep the lock for at least this long")
+        @Option(name = "--at-least", label = "10m", description = "keep the lock for at least this long")
         Optional<Duration> atLeast = Optional.empty();
 
         /** Returns whether a taken lock ends the command silently, with status 0. */
@@ -48,11 +48,10 @@ final class LockingOptions {
     }
 
     /** Only {@code run} can skip. The caller of {@code hold} would go on as if it had the lock. */
-    @Command(optionListHeading = "Waiting")
+    @Heading("Waiting")
     static final class WaitingOrSkipping extends Waiting {
         @Option(
-                names = "--skip",
-                arity = "1",
+                name = "--skip",
                 description = "if the lock is taken, end silently with status 0: at once, or after --wait")
         boolean skip;
 
@@ -62,33 +61,30 @@ final class LockingOptions {
         }
     }
 
-    @Command(optionListHeading = "Kind of lock")
+    @Heading("Kind of lock")
     static final class Kind {
-        @Option(names = "--capacity", paramLabel = "10", description = "a semaphore: up to 10 holders")
+        @Option(name = "--capacity", label = "10", description = "a semaphore: up to 10 holders")
         Optional<Integer> capacity = Optional.empty();
 
-        @Option(names = "--shared", arity = "1", description = "a reader-writer lock: hold it as a reader")
+        @Option(name = "--shared", description = "a reader-writer lock: hold it as a reader")
         boolean shared;
 
-        @Option(names = "--exclusive", arity = "1", description = "a reader-writer lock: hold it as the writer")
+        @Option(name = "--exclusive", description = "a reader-writer lock: hold it as the writer")
         boolean exclusive;
     }
 
-    @Command(optionListHeading = CommandHelp.MORE)
+    @Heading(CommandHelp.MORE)
     static final class More {
-        @Option(names = "--permits", paramLabel = "3", description = "take 3 of the permits of a semaphore (default 1)")
+        @Option(name = "--permits", label = "3", description = "take 3 of the permits of a semaphore (default 1)")
         Optional<Integer> permits = Optional.empty();
 
-        @Option(
-                names = "--session-ttl",
-                paramLabel = "30s",
-                description = "how long the lock stays taken after a crash")
+        @Option(name = "--session-ttl", label = "30s", description = "how long the lock stays taken after a crash")
         Optional<Duration> sessionTtl = Optional.empty();
 
-        @Option(names = "--lease", paramLabel = "30s", description = "the lock ends if it is not renewed for this long")
+        @Option(name = "--lease", label = "30s", description = "the lock ends if it is not renewed for this long")
         Optional<Duration> lease = Optional.empty();
 
-        @Option(names = "--actor", paramLabel = "NAME", description = "the name of the job, to detect deadlocks")
+        @Option(name = "--actor", label = "NAME", description = "the name of the job, to detect deadlocks")
         Optional<String> actor = Optional.empty();
     }
 }

@@ -8,7 +8,12 @@ import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.GraceRules;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.StrayWords;
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
@@ -20,10 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger run}: runs a command under one or more locks. */
 @Command(
@@ -38,7 +39,7 @@ import picocli.CommandLine.Parameters;
             "  0 3 * * *  claviger run --skip --at-least 10m nightly -- ./backup.sh",
             ""
         },
-        customSynopsis = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
+        usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
         description = {
             "Several names take several locks: all or none.",
             "",
@@ -53,8 +54,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "Exit status: that of COMMAND, or 122 lock lost, 123 not granted, 125 no server,",
             "126 COMMAND cannot be executed, 127 COMMAND not found."
-        },
-        optionListHeading = "If the lock is lost")
+        })
+@Heading("If the lock is lost")
 public final class RunCommand extends CliCommand {
     private static final String SEPARATOR = "--";
 
@@ -63,16 +64,16 @@ public final class RunCommand extends CliCommand {
      */
     private static final String PASSWORD_VARIABLE = "CLAVIGER_PASSWORD";
 
-    @Mixin
+    @OptionGroup
     private final LockingOptions locking = new LockingOptions(new LockingOptions.WaitingOrSkipping());
 
-    @Mixin
+    @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
 
-    @Option(names = "--grace", paramLabel = "5s", description = "how long COMMAND may take to end, before it is killed")
+    @Option(name = "--grace", label = "5s", description = "how long COMMAND may take to end, before it is killed")
     private Duration grace = Duration.ofSeconds(5);
 
-    @Parameters(paramLabel = "NAME", arity = "0..*")
+    @Argument(label = "NAME", optional = true)
     private List<String> words = List.of();
 
     RunCommand(CliContext context) {

@@ -1,12 +1,12 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.server.durable.Backup;
 import java.io.IOException;
 import java.nio.file.Path;
-import picocli.CommandLine.Command;
 
 /** {@code claviger backup}: copies the data of a server into a file. The server may run meanwhile. */
 @Command(
@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
             "  claviger backup /backups/claviger-$(date +%%F)",
             ""
         },
-        customSynopsis = "claviger backup [options] FILE",
+        usage = "claviger backup [options] FILE",
         description = "The server may run meanwhile. The file contains secrets. A restore brings back no locks.",
         footer = "Exit status: 0 done, 1 a file cannot be used.")
 public final class BackupCommand extends DataCommand {

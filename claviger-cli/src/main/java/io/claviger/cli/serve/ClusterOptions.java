@@ -2,27 +2,27 @@ package io.claviger.cli.serve;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ClusterConfig.NodeTls;
 import java.nio.file.Path;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** The options of {@code claviger serve} that make a server a node of a cluster. */
-@Command(optionListHeading = "Cluster")
+@Heading("Cluster")
 final class ClusterOptions {
     @Option(
-            names = "--node",
-            paramLabel = "NAME",
+            name = "--node",
+            label = "NAME",
             converter = Converters.Word.class,
             description = "be this node of a cluster")
     private Optional<String> node = Optional.empty();
 
-    @Option(names = "--cluster", paramLabel = "NODES", description = "all nodes: a=lock1,b=lock2,c=lock3")
+    @Option(name = "--cluster", label = "NODES", description = "all nodes: a=lock1,b=lock2,c=lock3")
     private Optional<String> members = Optional.empty();
 
-    @Option(names = "--node-ca", paramLabel = "FILE", description = "the CA of the nodes' certificates (PEM)")
+    @Option(name = "--node-ca", label = "FILE", description = "the CA of the nodes' certificates (PEM)")
     private Optional<Path> authority = Optional.empty();
 
     /**

@@ -2,25 +2,25 @@ package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.Optional;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * Base class of the commands that work on a data directory. If a file cannot be used, a command prints one line and
  * ends with status 1.
  */
 abstract class DataCommand extends CliCommand {
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "the data directory (default: as claviger serve)")
+    @Option(name = "--data-dir", label = "DIR", description = "the data directory (default: as claviger serve)")
     Optional<Path> dataDir = Optional.empty();
 
-    @Parameters(paramLabel = "FILE")
-    @SuppressWarnings("NullAway.Init") // picocli sets this field.
+    @Argument(label = "FILE")
+    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
     private Path file;
 
     DataCommand(CliContext context) {

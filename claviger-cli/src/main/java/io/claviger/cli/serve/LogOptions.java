@@ -2,12 +2,12 @@ package io.claviger.cli.serve;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.command.CommandHelp;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
 import java.util.Locale;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** The options of {@code claviger serve} for its log. */
-@Command(optionListHeading = CommandHelp.MORE)
+@Heading(CommandHelp.MORE)
 final class LogOptions {
     /** From which level on the server logs. */
     private enum Threshold {
@@ -23,15 +23,15 @@ final class LogOptions {
     }
 
     @Option(
-            names = "--log-level",
-            paramLabel = "warn",
+            name = "--log-level",
+            label = "warn",
             defaultValue = "warn",
             description = "log from here on: error, warn (losses), info (jobs), debug")
     private Threshold level = Threshold.WARN;
 
     @Option(
-            names = "--log-format",
-            paramLabel = "text",
+            name = "--log-format",
+            label = "text",
             defaultValue = "text",
             description = "text, or json with one object in each line")
     private Format format = Format.TEXT;

@@ -1,6 +1,8 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.ShellWords;
@@ -14,8 +16,6 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** {@code claviger restore}: creates a data directory from a backup. */
 @Command(
@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
             "  claviger restore /backups/claviger-2026-12-01 && claviger serve",
             ""
         },
-        customSynopsis = "claviger restore [options] FILE",
+        usage = "claviger restore [options] FILE",
         description = {
             "The old server must have stopped. The command waits until none of its clients can hold a lock any more.",
             "It restores records, never locks."
@@ -36,7 +36,7 @@ public final class RestoreCommand extends DataCommand {
     /** How long clients that connected after the backup can hold a lock: the default of --session-ttl. */
     private static final Duration NEWER_SESSIONS = Duration.ofSeconds(30);
 
-    @Option(names = "--now", arity = "1", description = "do not wait, because no client of the old server is running")
+    @Option(name = "--now", description = "do not wait, because no client of the old server is running")
     private boolean now;
 
     RestoreCommand(CliContext context) {

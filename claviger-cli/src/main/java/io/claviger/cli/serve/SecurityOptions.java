@@ -1,38 +1,35 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig.NodeTls;
 import io.claviger.server.security.Security;
 import java.nio.file.Path;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** The options of {@code claviger serve} for encryption and authentication. */
-@Command(optionListHeading = "Clients on other hosts")
+@Heading("Clients on other hosts")
 final class SecurityOptions {
     /** The only option whose value is a secret. */
     static final String PASSWORD = "--password";
 
-    @Option(names = "--tls-cert", paramLabel = "FILE", description = "the server's certificate (PEM)")
+    @Option(name = "--tls-cert", label = "FILE", description = "the server's certificate (PEM)")
     Optional<Path> certificate = Optional.empty();
 
-    @Option(names = "--tls-key", paramLabel = "FILE", description = "the private key of the certificate (PEM)")
+    @Option(name = "--tls-key", label = "FILE", description = "the private key of the certificate (PEM)")
     Optional<Path> key = Optional.empty();
 
-    @Option(names = "--password-file", paramLabel = "FILE", description = "clients must send the password in this file")
+    @Option(name = "--password-file", label = "FILE", description = "clients must send the password in this file")
     Optional<Path> passwordFile = Optional.empty();
 
-    @Option(
-            names = PASSWORD,
-            paramLabel = "TEXT",
-            description = "the password itself, visible in the list of processes")
+    @Option(name = PASSWORD, label = "TEXT", description = "the password itself, visible in the list of processes")
     private Optional<String> password = Optional.empty();
 
-    @Option(names = "--client-ca", paramLabel = "FILE", description = "clients must have a certificate from this CA")
+    @Option(name = "--client-ca", label = "FILE", description = "clients must have a certificate from this CA")
     private Optional<Path> clientCa = Optional.empty();
 
-    @Option(names = "--insecure", arity = "1", description = "accept other hosts without encryption or password")
+    @Option(name = "--insecure", description = "accept other hosts without encryption or password")
     boolean insecure;
 
     /**

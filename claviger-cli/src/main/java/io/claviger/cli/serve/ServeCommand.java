@@ -4,7 +4,9 @@ import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.FileOptions;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Reasons;
@@ -25,8 +27,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code claviger serve}: runs a server until TERM, INT or HUP. Then the exit status is 0. */
@@ -40,7 +40,7 @@ import picocli.CommandLine.Model.OptionSpec;
             "  claviger serve --config server.yaml          read the options from it",
             ""
         },
-        customSynopsis = "claviger serve [options]",
+        usage = "claviger serve [options]",
         description = {
             "Every option can also be a variable (CLAVIGER_TEXT_PORT=7000) or a line of the file (text-port: 7000).",
             "The command line comes first, then the variable, then the file."
@@ -58,25 +58,25 @@ public final class ServeCommand extends CliCommand {
 
     private static final Duration SHORTEST_IDLE = Duration.ofSeconds(1);
 
-    @Mixin
+    @OptionGroup
     private final ServeOptions.Data data = new ServeOptions.Data();
 
-    @Mixin
+    @OptionGroup
     private final ServeOptions.Ports ports = new ServeOptions.Ports();
 
-    @Mixin
+    @OptionGroup
     private final SecurityOptions security = new SecurityOptions();
 
-    @Mixin
+    @OptionGroup
     private final ClusterOptions cluster = new ClusterOptions();
 
-    @Mixin
+    @OptionGroup
     private final ServeOptions.More more = new ServeOptions.More();
 
-    @Mixin
+    @OptionGroup
     private final LogOptions log = new LogOptions();
 
-    @Mixin
+    @OptionGroup
     private final ServeOptions.Configuration configuration = new ServeOptions.Configuration();
 
     ServeCommand(CliContext context) {

@@ -3,108 +3,96 @@ package io.claviger.cli.serve;
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.FileOptions;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.ServerConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /** The options of {@code claviger serve}, in the groups of the help. */
 final class ServeOptions {
     private ServeOptions() {}
 
-    @Command(optionListHeading = "Data")
+    @Heading("Data")
     static final class Data {
         @Option(
-                names = "--data-dir",
-                paramLabel = "DIR",
+                name = "--data-dir",
+                label = "DIR",
                 description = "keep the data here (default: ~/.local/state/claviger)")
         Optional<Path> directory = Optional.empty();
 
-        @Option(
-                names = "--volatile",
-                arity = "1",
-                description = "keep the data in memory only. A restart frees all locks")
+        @Option(name = "--volatile", description = "keep the data in memory only. A restart frees all locks")
         boolean inMemory;
     }
 
-    @Command(optionListHeading = "Ports (0 = any free port, off = none)")
+    @Heading("Ports (0 = any free port, off = none)")
     static final class Ports {
         @Option(
-                names = "--listen",
-                paramLabel = "127.0.0.1",
+                name = "--listen",
+                label = "127.0.0.1",
                 defaultValue = "127.0.0.1",
                 converter = Converters.Word.class,
                 description = "the address to listen on; 0.0.0.0 = all addresses")
         String host = "";
 
         @Option(
-                names = "--text-port",
-                paramLabel = "7654",
+                name = "--text-port",
+                label = "7654",
                 defaultValue = "7654",
                 converter = Port.class,
                 description = "the port of Claviger's clients and of tcpnetlock")
         int text;
 
         @Option(
-                names = "--grpc-port",
-                paramLabel = "3144",
+                name = "--grpc-port",
+                label = "3144",
                 defaultValue = "3144",
                 converter = Port.class,
                 description = "the port of LDLM's clients; also accepts Claviger's")
         int grpc;
 
         @Option(
-                names = "--http-port",
-                paramLabel = "3145",
+                name = "--http-port",
+                label = "3145",
                 defaultValue = "3145",
                 converter = Port.class,
                 description = "the port of the console, and of LDLM over HTTP")
         int http;
 
         @Option(
-                names = "--ipc-socket",
-                paramLabel = "FILE",
+                name = "--ipc-socket",
+                label = "FILE",
                 description = "the socket of ldlm-lock (default: /tmp/ldlm-ipc.sock)")
         Optional<Path> socket = Optional.empty();
     }
 
-    @Command(optionListHeading = CommandHelp.MORE)
+    @Heading(CommandHelp.MORE)
     static final class More {
-        @Option(
-                names = "--no-clear-on-disconnect",
-                arity = "1",
-                description = "LDLM's clients keep their locks when they disconnect")
+        @Option(name = "--no-clear-on-disconnect", description = "LDLM's clients keep their locks when they disconnect")
         boolean keepOnDisconnect;
 
         @Option(
-                names = "--rest-session-timeout",
-                paramLabel = "10m",
+                name = "--rest-session-timeout",
+                label = "10m",
                 defaultValue = "10m",
                 description = "a REST session ends after this time without a request")
         Duration restSessionTimeout = Duration.ZERO;
 
-        @Option(
-                names = "--allow-shutdown",
-                arity = "1",
-                description = "tcpnetlock's clients on this host may stop the server")
+        @Option(name = "--allow-shutdown", description = "tcpnetlock's clients on this host may stop the server")
         boolean allowShutdown;
     }
 
-    @Command(optionListHeading = "Configuration")
+    @Heading("Configuration")
     static final class Configuration {
         @SuppressWarnings({"UnusedVariable", "unused"}) // OptionSources reads this option.
-        @Option(names = "--config", paramLabel = "FILE", description = "read options from this file")
+        @Option(name = "--config", label = "FILE", description = "read options from this file")
         private Optional<String> file = Optional.empty(); // OptionSources reads it.
 
-        @Option(
-                names = "--print-config",
-                arity = "1",
-                description = "print the options in effect as such a file, and exit")
+        @Option(name = "--print-config", description = "print the options in effect as such a file, and exit")
         boolean print;
     }
 

@@ -3,6 +3,7 @@ package io.claviger.cli.table;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
@@ -10,7 +11,6 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
 import java.util.Optional;
-import picocli.CommandLine.Mixin;
 
 /** Base class of the {@code claviger table} commands. Connects to DynamoDB. */
 abstract class TableAction extends CliCommand {
@@ -19,7 +19,7 @@ abstract class TableAction extends CliCommand {
 
     static final String EXIT_STATUS = "Exit status: 0 done, 1 refused or no such table, 125 no response from DynamoDB.";
 
-    @Mixin
+    @OptionGroup
     private final TableServiceOptions service = new TableServiceOptions();
 
     TableAction(CliContext context) {

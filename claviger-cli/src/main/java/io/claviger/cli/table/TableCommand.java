@@ -1,7 +1,7 @@
 package io.claviger.cli.table;
 
 import io.claviger.cli.command.GroupCommand;
-import picocli.CommandLine.Command;
+import io.claviger.cli.options.Command;
 
 /** {@code claviger table}: groups the commands for DynamoDB tables. */
 @Command(
@@ -13,6 +13,6 @@ import picocli.CommandLine.Command;
             "  claviger run --url dynamodb:locks nightly -- ./backup.sh",
             ""
         },
-        customSynopsis = "claviger table COMMAND",
+        usage = "claviger table COMMAND",
         subcommands = {TableCreateCommand.class, TableListCommand.class, TableDeleteCommand.class})
 public final class TableCommand extends GroupCommand {}

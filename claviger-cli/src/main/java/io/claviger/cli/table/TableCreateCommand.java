@@ -4,6 +4,9 @@ import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
@@ -14,9 +17,6 @@ import io.claviger.dynamodb.sdk.SettingNames;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger table create}: creates a DynamoDB table for locks, or completes an existing one. */
 @Command(
@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
             "  claviger table create agents --layout dynalock    to share it with dynalock",
             ""
         },
-        customSynopsis = "claviger table create [options] TABLE",
+        usage = "claviger table create [options] TABLE",
         description = "The table is billed by the request. If it exists, it gets the settings that are missing.",
         footer = {
             "A restored table repeats fencing tokens. For locks, create a new, empty table",
@@ -36,22 +36,16 @@ import picocli.CommandLine.Parameters;
             TableAction.EXIT_STATUS
         })
 final class TableCreateCommand extends TableAction {
-    @Option(
-            names = "--layout",
-            paramLabel = "native",
-            description = "or lynk, dynalock: to share it with these clients")
+    @Option(name = "--layout", label = "native", description = "or lynk, dynalock: to share it with these clients")
     private DynamoLayout layout = DynamoLayout.NATIVE;
 
-    @Option(
-            names = "--point-in-time-recovery",
-            arity = "1",
-            description = "keep all changes for 35 days. This costs extra")
+    @Option(name = "--point-in-time-recovery", description = "keep all changes for 35 days. This costs extra")
     private boolean recovery;
 
-    @Option(names = "--deletion-protection", arity = "1", description = "the table cannot be deleted until this is off")
+    @Option(name = "--deletion-protection", description = "the table cannot be deleted until this is off")
     private boolean protection;
 
-    @Parameters(paramLabel = "TABLE")
+    @Argument(label = "TABLE")
     private String table = "";
 
     TableCreateCommand(CliContext context) {

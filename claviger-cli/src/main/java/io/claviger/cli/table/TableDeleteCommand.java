@@ -1,8 +1,11 @@
 package io.claviger.cli.table;
 
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
 import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.Terminal;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableEntry;
@@ -11,26 +14,23 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** {@code claviger table delete}: deletes a DynamoDB table after the user has confirmed it. */
 @Command(
         name = "delete",
         header = {"Delete a DynamoDB table with all its locks and records.", "", "  claviger table delete locks", ""},
-        customSynopsis = "claviger table delete [options] TABLE",
+        usage = "claviger table delete [options] TABLE",
         description = TableAction.CREDENTIALS,
         footer = TableAction.EXIT_STATUS)
 @CommandLineOnly
 final class TableDeleteCommand extends TableAction {
-    @Option(names = "--yes", arity = "1", description = "do not ask")
+    @Option(name = "--yes", description = "do not ask")
     private boolean yes;
 
-    @Option(names = "--any", arity = "1", description = "delete it even if it has no tag of Claviger or lynk")
+    @Option(name = "--any", description = "delete it even if it has no tag of Claviger or lynk")
     private boolean any;
 
-    @Parameters(paramLabel = "TABLE")
+    @Argument(label = "TABLE")
     private String name = "";
 
     TableDeleteCommand(CliContext context) {

@@ -3,6 +3,9 @@ package io.claviger.cli.table;
 import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
@@ -13,15 +16,12 @@ import io.claviger.dynamodb.TableEntry;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code claviger table list}: lists the DynamoDB tables that have a tag of Claviger or lynk. */
 @Command(
         name = "list",
         header = {"List the DynamoDB tables that have a tag of Claviger or lynk.", ""},
-        customSynopsis = "claviger table list [options]",
+        usage = "claviger table list [options]",
         description = TableAction.CREDENTIALS,
         footer = TableAction.EXIT_STATUS)
 final class TableListCommand extends TableAction {
@@ -32,10 +32,10 @@ final class TableListCommand extends TableAction {
             new Column("PROTECTED", Align.LEFT),
             new Column("KEY", Align.CUT));
 
-    @Option(names = "--all", arity = "1", description = "list all tables")
+    @Option(name = "--all", description = "list all tables")
     private boolean all;
 
-    @Mixin
+    @OptionGroup
     private final JsonOption format = new JsonOption();
 
     TableListCommand(CliContext context) {

@@ -4,6 +4,8 @@ import io.claviger.UnavailableException;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.Terminal.Size;
 import io.claviger.cli.top.TopView.Line;
@@ -15,24 +17,22 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** {@code claviger top}: shows the rates and the busiest locks of a server, and keeps them up to date. */
 @Command(
         name = "top",
         header = {"Watch the busiest locks and the load of a server. The key q ends it.", ""},
-        customSynopsis = "claviger top [options]")
+        usage = "claviger top [options]")
 public final class TopCommand extends AdminCommand {
     private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
     /** The size of a view if there is no terminal. */
     private static final Size PRINTED = new Size(24, 120);
 
-    @Option(names = "--interval", paramLabel = "1s", description = "the time between two views")
+    @Option(name = "--interval", label = "1s", description = "the time between two views")
     private Duration interval = Duration.ofSeconds(1);
 
-    @Option(names = "--once", arity = "1", description = "print one view and end")
+    @Option(name = "--once", description = "print one view and end")
     private boolean once;
 
     TopCommand(CliContext context) {

@@ -9,6 +9,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.Declarations;
 import io.claviger.cli.process.Signals;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +40,7 @@ class HolderTest {
         CliContext context = new CliContext(
                 Map.of(), Path.of("/none"), connection -> LockClient.connect(uri), signals::add, System.in, System.out);
         LockingOptions locking = new LockingOptions();
-        CommandLine line = new CommandLine(locking);
+        CommandLine line = new CommandLine(Declarations.ofFields(locking));
         Converters.register(line);
         line.parseArgs(options);
         locking.waiting.atLeast = Optional.of(Duration.ofHours(1));
