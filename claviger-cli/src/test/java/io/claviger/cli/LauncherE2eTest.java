@@ -309,7 +309,7 @@ class LauncherE2eTest {
                 .await();
         assertThat(result.out())
                 .contains("io.claviger.cli.options.Option source")
-                .doesNotContain("picocli.CommandLine$Option source", "picocli.CommandLine$Command source");
+                .doesNotContain("picocli.CommandLine$Option source", "picocli.CommandLine$Parameters source");
     }
 
     @Test
