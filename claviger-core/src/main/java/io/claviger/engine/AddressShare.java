@@ -13,6 +13,12 @@ final class AddressShare {
      */
     long bytes;
 
+    /** The memory of the kept replies, for {@link MemoryAdmission}. */
+    long replyBytes;
+
+    /** The claims with an actor, for {@link MemoryAdmission}. */
+    int actors;
+
     AddressShare(String address) {
         this.address = address;
     }

@@ -14,6 +14,7 @@ final class Invariants {
     private int waiting;
     private int withActor;
     private long bytes;
+    private long replyBytes;
     private final Map<String, Long> bytesOfAddresses = new TreeMap<>();
 
     Invariants(MachineState state) {
@@ -24,10 +25,12 @@ final class Invariants {
         state.locks.forEach(lock -> bytes += MachineState.lockBytes(lock.name));
         state.sessions.forEach(session -> {
             bytes += session.bytes();
+            replyBytes += MemoryAdmission.replyBytes(session);
             bytesOfAddresses.merge(session.share.address, session.bytes(), Long::sum);
         });
         state.locks.forEach(this::checkLock);
         require(bytes == state.bytes, "the memory is miscounted", state.bytes - bytes);
+        require(replyBytes == state.replyBytes, "the kept replies are miscounted", state.replyBytes - replyBytes);
         require(seen == state.claims.size(), "claims in locks and claims by key differ", seen);
         int[] inSessions = {0};
         state.sessions.forEach(session -> {

@@ -132,6 +132,29 @@ public final class LockMachine {
     }
 
     /**
+     * Returns whether the data that a command would store fits into the memory limit. This is stricter than
+     * {@link #apply}: it also counts the tables of actors and of replies. A server rejects other commands with
+     * {@link Rejection#NO_MEMORY}, and neither logs nor applies them. The result is true for a retry.
+     */
+    public boolean hasRoomFor(Command command) {
+        return new MemoryAdmission(state).hasRoomFor(command);
+    }
+
+    /**
+     * Returns whether there is memory to keep the reply to a command for retries. If not, a server delays the command
+     * until its client has acknowledged more replies. The result is true for a retry, and for a command that
+     * acknowledges all earlier ones.
+     */
+    public boolean hasRoomForReply(Command command) {
+        return new MemoryAdmission(state).hasRoomForReply(command);
+    }
+
+    /** Returns whether a session is live. */
+    public boolean hasSession(long session) {
+        return state.sessions.find(session) != null;
+    }
+
+    /**
      * Sets the engine time for the queries below, until the next command. Nothing else changes: an element that has
      * expired by then is still included, with no time left.
      */

@@ -43,6 +43,9 @@ final class MachineState {
     /** The approximate memory of sessions, names, grants and waiters. Records are counted separately. */
     long bytes;
 
+    /** The memory of the kept replies, for {@link MemoryAdmission}. No result of a command depends on it. */
+    long replyBytes;
+
     /** The limit for {@link #bytes} and all records together. */
     long maxBytes;
 
@@ -135,12 +138,14 @@ final class MachineState {
             shares.put(session.share.address, session.share);
         }
         count(session, session.bytes());
+        countReplies(session, MemoryAdmission.replyBytes(session));
     }
 
     void remove(SessionState session) {
         deadlines.disarm(session);
         sessions.remove(session);
         count(session, -session.bytes());
+        countReplies(session, 0);
         if (--session.share.sessions == 0) {
             shares.remove(session.share.address);
         }
@@ -152,10 +157,18 @@ final class MachineState {
         session.share.bytes += more;
     }
 
+    /** Sets the memory of the kept replies of a session. */
+    void countReplies(SessionState session, long now) {
+        replyBytes += now - session.replyBytes;
+        session.share.replyBytes += now - session.replyBytes;
+        session.replyBytes = now;
+    }
+
     /** Counts the memory of a claim that begins (1) or ends (-1). */
     private void count(Claim claim, int times) {
         bytes += times * bytesOf(claim);
         claim.session.share.bytes += times * bytesWithName(claim);
+        claim.session.share.actors += claim.hasActor() ? times : 0;
     }
 
     LockState addLock(String name, int capacity) {

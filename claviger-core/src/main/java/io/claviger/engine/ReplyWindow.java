@@ -1,37 +1,41 @@
 package io.claviger.engine;
 
 import java.util.Arrays;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of a session that its client has not acknowledged yet (S8). They are in a ring, indexed by sequence
- * number. The floor is the highest acknowledged number.
+ * The replies of a session that its client has not acknowledged yet (S8), in the order of their sequence numbers. The
+ * floor is the highest acknowledged number. The memory follows the number of replies, whichever numbers a client uses.
  *
  * <p>This class also keeps the keys that were withdrawn by commands above the floor (S9). An acquire command below the
  * floor is refused because of its number. A key can therefore be removed when the floor passes its withdrawal.
  */
 final class ReplyWindow {
-    private static final int INITIAL_SLOTS = 8;
+    private static final int INITIAL_SLOTS = 4;
 
-    /** The approximate memory of a reply with its key and its slot in the ring. */
+    /** The approximate memory of a reply with its key and its slot. */
     private static final int REPLY_BYTES = 100;
 
-    private Event.@Nullable Reply[] ring = new Event.Reply[INITIAL_SLOTS];
+    /** The slots from {@link #first} up to {@link #end} are in use. Each reply is an event or a {@link Cycle}. */
+    private long[] sequences = new long[INITIAL_SLOTS];
+
+    private @Nullable Object[] replies = new Object[INITIAL_SLOTS];
+    private int first;
+    private int end;
     private long floor;
-    private long highest;
     private int characters;
-    private int kept;
-    private @Nullable Map<OwnerKey, Long> withdrawn;
+    private @Nullable TreeMap<OwnerKey, Long> withdrawn;
 
     long floor() {
         return floor;
     }
 
     Event.@Nullable Reply get(long sequence) {
-        return sequence - floor > ring.length ? null : ring[slot(sequence)];
+        int slot = search(sequence);
+        return slot < 0 ? null : reply(slot);
     }
 
     /** Returns the number of characters in the names of the kept replies. */
@@ -41,21 +45,29 @@ final class ReplyWindow {
 
     /** Stores a reply. {@code sequence} is above the floor by at most {@link Limits#MAX_UNACKNOWLEDGED}. */
     void put(long sequence, Event.Reply reply) {
-        while (sequence - floor > ring.length) {
-            grow();
+        if (end == sequences.length) {
+            resize();
         }
-        kept += ring[slot(sequence)] == null ? 1 : 0;
-        ring[slot(sequence)] = reply;
-        highest = Math.max(highest, sequence);
+        int slot = search(sequence);
+        if (slot < 0) {
+            slot = -slot - 1;
+            System.arraycopy(sequences, slot, sequences, slot + 1, end - slot);
+            System.arraycopy(replies, slot, replies, slot + 1, end - slot);
+            end++;
+        }
+        sequences[slot] = sequence;
+        replies[slot] = reply instanceof Event.Deadlock deadlock ? new Cycle(deadlock) : reply;
         characters += nameLength(reply);
         if (reply instanceof Event.Withdrawn mark) {
-            markWithdrawn(mark.key(), sequence);
+            if (withdrawn == null) {
+                withdrawn = new TreeMap<>();
+            }
+            withdrawn.merge(mark.key(), sequence, Math::max);
         }
     }
 
     boolean isWithdrawn(OwnerKey key) {
-        Long sequence = withdrawn == null ? null : withdrawn.get(key);
-        return sequence != null && sequence > floor;
+        return withdrawn != null && withdrawn.containsKey(key);
     }
 
     /** Deletes every reply up to and including {@code upTo}. The floor never goes back. */
@@ -63,38 +75,39 @@ final class ReplyWindow {
         if (upTo <= floor) {
             return;
         }
-        if (upTo >= highest) {
-            // No replies are left, so a ring that has grown returns to its initial size.
-            ring = ring.length == INITIAL_SLOTS ? ring : new Event.Reply[INITIAL_SLOTS];
-            Arrays.fill(ring, null);
-            characters = 0;
-            kept = 0;
-        } else {
-            for (long sequence = floor + 1; sequence <= upTo; sequence++) {
-                clear(slot(sequence));
-            }
-        }
         floor = upTo;
-        dropMarks();
+        for (; first < end && sequences[first] <= upTo; first++) {
+            Event.Reply reply = reply(first);
+            characters -= nameLength(reply);
+            if (reply instanceof Event.Withdrawn mark && withdrawn != null) {
+                withdrawn.remove(mark.key(), sequences[first]);
+            }
+            replies[first] = null;
+        }
+        if (first == end) {
+            first = 0;
+            end = 0;
+            withdrawn = null;
+        }
+        if (sequences.length > INITIAL_SLOTS && 4 * count() < sequences.length) {
+            resize();
+        }
     }
 
     /** Calls a visitor for each kept reply, in the order of the sequence numbers. */
     void forEach(Visitor visitor) {
-        for (int offset = 1; offset <= ring.length; offset++) {
-            Event.Reply reply = ring[slot(floor + offset)];
-            if (reply != null) {
-                visitor.visit(floor + offset, reply);
-            }
+        for (int slot = first; slot < end; slot++) {
+            visitor.visit(sequences[slot], reply(slot));
         }
     }
 
     int count() {
-        return kept;
+        return end - first;
     }
 
     /** Returns the approximate memory of the kept replies. */
     long bytes() {
-        return (long) REPLY_BYTES * kept + Limits.textBytes(characters);
+        return (long) REPLY_BYTES * count() + Limits.textBytes(characters);
     }
 
     /** Gets a reply and its sequence number. */
@@ -102,36 +115,26 @@ final class ReplyWindow {
         void visit(long sequence, Event.Reply reply);
     }
 
-    private void markWithdrawn(OwnerKey key, long sequence) {
-        if (withdrawn == null) {
-            withdrawn = new LinkedHashMap<>();
-        }
-        // The newest key goes to the end, so that the oldest ones come first.
-        Long known = withdrawn.remove(key);
-        withdrawn.put(key, known == null ? sequence : Math.max(known, sequence));
+    /** Returns the slot of a number like {@link Arrays#binarySearch}. A new command usually has the highest number. */
+    private int search(long sequence) {
+        return first == end || sequence > sequences[end - 1]
+                ? -end - 1
+                : Arrays.binarySearch(sequences, first, end, sequence);
     }
 
-    private void dropMarks() {
-        if (withdrawn == null) {
-            return;
-        }
-        // Remove the oldest keys, up to the floor. A key that is out of order may stay longer, without effect.
-        Iterator<Long> marks = withdrawn.values().iterator();
-        while (marks.hasNext() && marks.next() <= floor) {
-            marks.remove();
-        }
-        if (withdrawn.isEmpty()) {
-            withdrawn = null;
-        }
+    private Event.Reply reply(int slot) {
+        Object kept = Objects.requireNonNull(replies[slot]);
+        return kept instanceof Cycle cycle ? cycle.reply() : (Event.Reply) kept;
     }
 
-    private void clear(int slot) {
-        Event.Reply reply = ring[slot];
-        if (reply != null) {
-            characters -= nameLength(reply);
-            kept--;
-            ring[slot] = null;
-        }
+    /** Moves the replies to the start of new arrays, which they fill by half. */
+    private void resize() {
+        int count = count();
+        int slots = Math.max(INITIAL_SLOTS, 2 * count);
+        sequences = Arrays.copyOfRange(sequences, first, first + slots);
+        replies = Arrays.copyOfRange(replies, first, first + slots);
+        first = 0;
+        end = count;
     }
 
     private static int nameLength(Event.Reply reply) {
@@ -149,16 +152,27 @@ final class ReplyWindow {
         return reply instanceof Event.Released released ? released.name().length() : 0;
     }
 
-    private void grow() {
-        Event.@Nullable Reply[] old = ring;
-        ring = new Event.Reply[old.length * 2];
-        for (int offset = 1; offset <= old.length; offset++) {
-            long sequence = floor + offset;
-            ring[slot(sequence)] = old[(int) (sequence & (old.length - 1))];
-        }
-    }
+    /** A deadlock as bytes. As objects, a long cycle of short names would take many times the memory that it counts. */
+    private static final class Cycle {
+        private final byte[] bytes;
 
-    private int slot(long sequence) {
-        return (int) (sequence & (ring.length - 1));
+        Cycle(Event.Deadlock deadlock) {
+            ByteWriter out = new ByteWriter();
+            out.writeNumber(deadlock.session());
+            out.writeKey(deadlock.key());
+            out.writeAll(deadlock.cycle(), wait -> {
+                out.writeText(wait.actor());
+                out.writeText(wait.name());
+            });
+            bytes = out.toByteArray();
+        }
+
+        Event.Deadlock reply() {
+            ByteReader in = new ByteReader(bytes);
+            long session = in.readNumber();
+            OwnerKey key = in.readKey();
+            List<Event.Wait> cycle = in.readAll(() -> new Event.Wait(in.readText(), in.readText()));
+            return new Event.Deadlock(session, key, cycle);
+        }
     }
 }

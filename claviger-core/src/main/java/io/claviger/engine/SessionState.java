@@ -24,6 +24,9 @@ final class SessionState extends Timed {
     @Nullable
     ReplyWindow replies;
 
+    /** The memory of these replies, as it was last added to {@link MachineState#replyBytes}. */
+    long replyBytes;
+
     /** The oldest claim. The others follow in a ring. */
     @Nullable
     Claim claims;
@@ -50,7 +53,12 @@ final class SessionState extends Timed {
 
     /** Returns the approximate memory of this session, without its claims. */
     long bytes() {
-        return SESSION_BYTES + Limits.textBytes(label.length()) + (replies == null ? 0 : replies.bytes());
+        return bytesOf(label) + (replies == null ? 0 : replies.bytes());
+    }
+
+    /** Returns the approximate memory of a new session. */
+    static long bytesOf(String label) {
+        return SESSION_BYTES + Limits.textBytes(label.length());
     }
 
     @Override

@@ -346,6 +346,7 @@ final class Step {
         if (state.sessions.find(session.id) == session) {
             // Otherwise the session has ended, and all its memory has already been subtracted.
             state.count(session, window.bytes() - kept);
+            state.countReplies(session, MemoryAdmission.replyBytes(session));
         }
         return reply;
     }

@@ -1,0 +1,125 @@
+package io.claviger.engine;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a server has the memory for a command, before the command gets into its log.
+ *
+ * <p>{@link Step} limits names, claims, sessions and records. Its results are a part of the format level, because a log
+ * must keep its meaning. This class adds what those limits leave out: kept replies, the tables of actors, and the growth
+ * by an adoption. It changes nothing, and no result of a command depends on it, so its figures need no format level.
+ */
+record MemoryAdmission(MachineState state) {
+    /** The memory of a session's reply window with one reply, which a session may always have. */
+    static final int WINDOW_BYTES = 300;
+
+    /** The memory of a claim in the tables of {@link Actors}. */
+    static final int ACTOR_BYTES = 340;
+
+    /** The memory of a kept reply beyond what {@link ReplyWindow#bytes()} counts: the mark of a withdrawn key. */
+    static final int MARK_BYTES = 50;
+
+    /** A client with at most this many unacknowledged commands may use the reserve for replies. */
+    static final int FEW_REPLIES = 256;
+
+    /** Kept replies may use an eighth of the limit even if the rest is full, so that clients can still release. */
+    private static final int PART_OF_REPLIES = 8;
+
+    private static final int PART_OF_RESERVE = 16;
+    private static final int PART_OF_FREE = 3;
+
+    /** Returns whether the data that a command would store fits. A retry stores nothing. */
+    boolean hasRoomFor(Command command) {
+        if (command instanceof Command.OpenSession open) {
+            long needed = SessionState.bytesOf(open.label()) + WINDOW_BYTES;
+            return fits(state.shareOf(open.address()), needed);
+        }
+        if (command instanceof Command.Acquire acquire) {
+            SessionState session = senderOfNew(command);
+            return session == null
+                    || fits(session.share, bytesOf(acquire, session))
+                    || state.claims.find(acquire.key()) != null;
+        }
+        if (command instanceof Command.Adopt adopt) {
+            SessionState session = senderOfNew(command);
+            long needed = session == null ? 0 : growth(adopt, session);
+            return session == null || needed <= 0 || fits(session.share, needed);
+        }
+        if (command instanceof Command.PutRecord put && senderOfNew(command) != null) {
+            RecordState present = state.records.find(put.key());
+            long needed = new RecordState(put.key(), put.value(), 0, 0).size() - (present == null ? 0 : present.size());
+            // The engine gives its own reason if its count is over the limit.
+            return needed <= 0 || needed <= freeBytes() || !state.hasRoomFor(needed);
+        }
+        return true;
+    }
+
+    /**
+     * Returns whether the reply to a command may be kept. An address gets no more than is then still free, and so does
+     * a session within its address. A command that acknowledges all earlier ones is always allowed.
+     */
+    boolean hasRoomForReply(Command command) {
+        Origin origin = command.origin();
+        SessionState session = origin.sequence() <= 1 ? null : senderOfNew(command);
+        if (session == null || command instanceof Command.EndSession) {
+            return true;
+        }
+        long floor = session.replies == null ? 0 : session.replies.floor();
+        long unacknowledged = origin.sequence() - Math.max(floor, origin.acknowledged());
+        long room = state.maxBytes / PART_OF_REPLIES + Math.max(0, freeBytes()) / PART_OF_FREE;
+        long taken = state.replyBytes + session.share.replyBytes;
+        return unacknowledged <= 1
+                || taken + session.replyBytes <= room
+                || (unacknowledged <= FEW_REPLIES && taken <= room + state.maxBytes / PART_OF_RESERVE);
+    }
+
+    /** Returns the memory of the kept replies of a session. */
+    static long replyBytes(SessionState session) {
+        ReplyWindow window = session.replies;
+        return window == null ? 0 : window.bytes() + (long) MARK_BYTES * window.count();
+    }
+
+    /** Returns the session of a command; null if the command is a retry, or has no effect for lack of a session. */
+    private @Nullable SessionState senderOfNew(Command command) {
+        Origin origin = command.origin();
+        SessionState session = state.sessions.find(origin.session());
+        if (session == null || session.attachment != origin.attachment()) {
+            return null;
+        }
+        ReplyWindow window = session.replies;
+        boolean retry = origin.sequence() != 0
+                && window != null
+                && (origin.sequence() <= window.floor() || window.get(origin.sequence()) != null);
+        return retry ? null : session;
+    }
+
+    private static long bytesOf(Command.Acquire acquire, SessionState session) {
+        return MachineState.bytesOf(acquire, acquire.minimumNanos() == 0 ? "" : session.label)
+                + (acquire.actor().isEmpty() ? 0 : ACTOR_BYTES);
+    }
+
+    /** Returns by how much a parked grant grows with its actor, and with the label of its new session. */
+    private long growth(Command.Adopt adopt, SessionState session) {
+        Claim parked = state.parking.find(state, adopt.ticket());
+        if (parked == null) {
+            return 0;
+        }
+        int label = parked instanceof LastingClaim lasting ? session.label.length() - lasting.label.length() : 0;
+        return Limits.textBytes(adopt.actor().length() + label) + (adopt.actor().isEmpty() ? 0 : ACTOR_BYTES);
+    }
+
+    private boolean fits(AddressShare share, long more) {
+        return share.bytes + tableBytes(share.sessions, share.actors) + 2 * more <= freeBytes();
+    }
+
+    private long freeBytes() {
+        return state.maxBytes
+                - state.bytes
+                - state.records.bytes()
+                - tableBytes(state.sessions.size(), state.actors.size());
+    }
+
+    private static long tableBytes(long sessions, long claimsWithActor) {
+        return sessions * WINDOW_BYTES + claimsWithActor * ACTOR_BYTES;
+    }
+}
