@@ -18,7 +18,7 @@ final class Outbox {
     static final int MAX_WAITING_BYTES = 16 * 1024 * 1024;
 
     /** A buffer that has grown above this length is replaced after use. */
-    private static final int KEPT_BYTES = 8 * 1024;
+    private static final int KEPT_BYTES = 1024;
 
     private static final int NONE = -1;
 
@@ -92,8 +92,10 @@ final class Outbox {
             return;
         }
         ServerFrame.end(begin, open);
-        out.send(open.asBuffer());
+        ByteBuffer last = open.asBuffer();
+        // Forget the frame first, because sending may report that the client is ready for more.
         reopen();
+        out.send(last);
     }
 
     private void reopen() {
