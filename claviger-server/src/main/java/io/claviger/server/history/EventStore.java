@@ -20,8 +20,9 @@ final class EventStore {
     /** How many events of one lock are kept. Events without a lock count together by their kind. */
     static final int MAX_EVENTS_PER_LOCK = 100;
 
-    /** The limit for all texts in the events, because names can be long. */
-    static final int MAX_CHARACTERS = 4_000_000;
+    /** The limit for all texts in the events, because names can be long. They take at most a 128th of the heap. */
+    static final int MAX_CHARACTERS =
+            (int) Math.min(4_000_000, Runtime.getRuntime().maxMemory() / 256);
 
     private final ConcurrentNavigableMap<Long, HistoryEvent> events = new ConcurrentSkipListMap<>();
     private final Map<String, TreeSet<Long>> byLock = new HashMap<>();

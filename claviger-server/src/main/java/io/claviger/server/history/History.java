@@ -34,14 +34,16 @@ public final class History implements EngineObserver {
     /** How many notes about grants that have not ended yet are kept. */
     private static final int MAX_NOTES = 10_000;
 
+    private static final int MAX_NOTES_WITH_TEXTS = 1_000;
+
     private final LockMetrics metrics = new LockMetrics();
 
     private final EventStores own = new EventStores();
     private final EventStores ofOtherNodes = new EventStores();
     private final AtomicLong lastNumber = new AtomicLong(now());
     private final long begin = lastNumber.get();
-    private final Map<OwnerKey, Integer> exitStatuses = new Notes<>();
-    private final Map<String, String> administrators = new Notes<>();
+    private final Map<OwnerKey, Integer> exitStatuses = new Notes<>(MAX_NOTES);
+    private final Map<String, String> administrators = new Notes<>(MAX_NOTES_WITH_TEXTS);
 
     /** Creates an empty history. */
     public History() {}
@@ -55,9 +57,15 @@ public final class History implements EngineObserver {
     private static final class Notes<K, V> extends LinkedHashMap<K, V> {
         private static final long serialVersionUID = 1;
 
+        private final int most;
+
+        Notes(int most) {
+            this.most = most;
+        }
+
         @Override
         protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
-            return size() > MAX_NOTES;
+            return size() > most;
         }
     }
 
@@ -102,7 +110,7 @@ public final class History implements EngineObserver {
             case SESSION_CLOSED -> "the client closed its session";
             case SESSION_EXPIRED -> "the client sent no heartbeat";
             case LEASE_EXPIRED -> "its lease was not renewed in time";
-            case REVOKED -> "by " + administrators.getOrDefault(grant.name(), "an administrator");
+            case REVOKED -> "by " + administrators.getOrDefault(cut(grant.name()), "an administrator");
         };
     }
 
@@ -120,7 +128,7 @@ public final class History implements EngineObserver {
 
     /** Notes who takes a lock back. The event follows with the end of the grant. */
     public void unlocking(String lock, String administrator) {
-        administrators.put(lock, administrator);
+        administrators.put(cut(lock), cut(administrator));
     }
 
     /** Records a client without the right password. */
@@ -193,7 +201,8 @@ public final class History implements EngineObserver {
         return SharedHistory.answer(this, question);
     }
 
-    private static String cut(String text) {
+    /** Returns as much of a name or label as the history keeps. */
+    public static String cut(String text) {
         if (text.length() <= MAX_TEXT) {
             return text;
         }
