@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * Answers the questions of the console. Each method returns an object of {@link Views}, which becomes the JSON of the
  * admin API. Thread-safe; never blocks.
  *
- * <p>The engine's thread only copies the facts. Threads of the caller search and sort them.
+ * <p>The engine's thread only copies the facts. Threads of the caller search and sort them. Simultaneous
+ * searches share a copy.
  */
 public final class Console {
     /** How many locks, sessions, records or events are on a page. */
@@ -58,6 +59,9 @@ public final class Console {
     private final Sequencer sequencer;
     private final MachineLoop loop;
     private final ServerStatus server;
+    private final SharedCopy<Described> contention;
+    private final SharedCopy<List<LockSummary>> allLocks;
+    private final SharedCopy<AllSessions> allSessions;
     private volatile @Nullable PrometheusPage metrics;
 
     /** Creates the console of a server. */
@@ -65,6 +69,11 @@ public final class Console {
         this.sequencer = sequencer;
         this.loop = loop;
         this.server = server;
+        this.contention =
+                new SharedCopy<>(() -> sequencer.query(Console::contention).thenApply(Described::new));
+        this.allLocks = new SharedCopy<>(() -> sequencer.query(machine -> machine.summaries(false)));
+        this.allSessions = new SharedCopy<>(
+                () -> sequencer.query(machine -> new AllSessions(machine.sessions(), waitingSessions(machine))));
     }
 
     /**
@@ -74,26 +83,46 @@ public final class Console {
      * @param threads describes the locks
      */
     public CompletionStage<Object> overview(long ratesAfter, Executor threads) {
-        return sequencer
-                .query(machine -> {
-                    List<LockSummary> contended = machine.summaries(true);
-                    List<Contention.Blocked> most = first(contended, BY_WAITING_TIME, PAGE).stream()
-                            .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
-                                    .map(view -> new Contention.Blocked(view, lock.waitedSeconds())))
-                            .toList();
-                    return new Contention(State.of(machine), contended.size(), most);
-                })
-                .thenApplyAsync(
-                        found -> new Views.Overview(
-                                System.currentTimeMillis(),
-                                found.state().locks(),
-                                found.state().holders(),
-                                found.state().waiters(),
-                                found.state().sessions(),
-                                found.locks(),
-                                found.describe(),
-                                server.history().metrics().rates().after(ratesAfter)),
-                        threads);
+        return contention.search(
+                copy -> {
+                    State state = copy.found.state();
+                    return new Views.Overview(
+                            System.currentTimeMillis(),
+                            state.locks(),
+                            state.holders(),
+                            state.waiters(),
+                            state.sessions(),
+                            copy.found.locks(),
+                            copy.locks(),
+                            server.history().metrics().rates().after(ratesAfter));
+                },
+                threads);
+    }
+
+    private static Contention contention(LockMachine machine) {
+        List<LockSummary> contended = machine.summaries(true);
+        List<Contention.Blocked> most = first(contended, BY_WAITING_TIME, PAGE).stream()
+                .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
+                        .map(view -> new Contention.Blocked(view, lock.waitedSeconds())))
+                .toList();
+        return new Contention(State.of(machine), contended.size(), most);
+    }
+
+    /** The locks with waiters. The first search describes them for all others, which follow on the same thread. */
+    private static final class Described {
+        final Contention found;
+        private @Nullable List<Views.Lock> locks;
+
+        Described(Contention found) {
+            this.found = found;
+        }
+
+        List<Views.Lock> locks() {
+            if (locks == null) {
+                locks = found.describe();
+            }
+            return locks;
+        }
     }
 
     /**
@@ -105,21 +134,21 @@ public final class Console {
      */
     public CompletionStage<Object> locks(String text, LockFilter filter, LockSort sort, int page, Executor threads) {
         Predicate<LockSummary> wanted = matches(text, lock -> lock.name() + '\n' + lock.label());
-        return sequencer
-                .query(machine -> machine.summaries(false))
-                .thenComposeAsync(
+        return allLocks.search(
                         all -> {
                             List<LockSummary> found = all.stream()
                                     .filter(wanted.and(filter::matches))
                                     .toList();
                             List<LockSummary> shown = page(first(found, sort.order(), page * PAGE), page);
+                            int total = all.size();
+                            int matching = found.size();
                             int waited = count(all, LockFilter.WAITED);
                             int longHeld = count(all, LockFilter.LONG);
                             int semaphores = count(all, LockFilter.SEMAPHORES);
-                            return sequencer.query(machine -> new Views.Locks(
+                            return sequencer.<Object>query(machine -> new Views.Locks(
                                     System.currentTimeMillis(),
-                                    all.size(),
-                                    found.size(),
+                                    total,
+                                    matching,
                                     waited,
                                     longHeld,
                                     semaphores,
@@ -127,7 +156,8 @@ public final class Console {
                                             .flatMap(lock -> view(machine, lock, 1, 0))
                                             .toList()));
                         },
-                        threads);
+                        threads)
+                .thenCompose(Function.identity());
     }
 
     private static int count(List<LockSummary> locks, LockFilter filter) {
@@ -175,9 +205,8 @@ public final class Console {
      */
     public CompletionStage<Object> sessions(String text, boolean onlyWaiting, int page, Executor threads) {
         Predicate<SessionView> wanted = matches(text, SessionView::label);
-        return sequencer
-                .query(machine -> new AllSessions(machine.sessions(), waitingSessions(machine)))
-                .thenComposeAsync(
+        return allSessions
+                .search(
                         all -> {
                             List<SessionView> found = all.sessions().stream()
                                     .filter(session ->
@@ -185,17 +214,21 @@ public final class Console {
                                     .filter(wanted)
                                     .toList();
                             List<SessionView> shown = page(first(found, BY_CLAIMS, page * PAGE), page);
-                            return sequencer.query(machine -> new Views.Sessions(
+                            int total = all.sessions().size();
+                            int matching = found.size();
+                            int waiting = all.waiting().size();
+                            return sequencer.<Object>query(machine -> new Views.Sessions(
                                     System.currentTimeMillis(),
-                                    all.sessions().size(),
-                                    found.size(),
-                                    all.waiting().size(),
+                                    total,
+                                    matching,
+                                    waiting,
                                     shown.stream()
                                             .map(session ->
                                                     Views.Session.of(session, machine.claims(session.id(), MAX_CLAIMS)))
                                             .toList()));
                         },
-                        threads);
+                        threads)
+                .thenCompose(Function.identity());
     }
 
     private record AllSessions(List<SessionView> sessions, Set<Long> waiting) {}
@@ -328,6 +361,7 @@ public final class Console {
 
     private static <T> List<T> page(List<T> sorted, int page) {
         int from = Math.min(sorted.size(), (page - 1) * PAGE);
-        return sorted.subList(from, Math.min(sorted.size(), from + PAGE));
+        // A copy, because a view would keep all earlier pages.
+        return List.copyOf(sorted.subList(from, Math.min(sorted.size(), from + PAGE)));
     }
 }

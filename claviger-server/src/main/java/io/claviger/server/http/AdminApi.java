@@ -1,11 +1,9 @@
 package io.claviger.server.http;
 
-import com.google.gson.FieldNamingPolicy;
-import com.google.gson.Gson;
-import com.google.gson.GsonBuilder;
 import io.claviger.server.admin.Console;
 import io.claviger.server.admin.LockFilter;
 import io.claviger.server.admin.LockSort;
+import io.claviger.server.security.Backlog;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -18,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -64,12 +63,10 @@ final class AdminApi {
     private static final Logger log = LoggerFactory.getLogger(AdminApi.class);
 
     private final Console console;
-    private final Gson json = new GsonBuilder()
-            .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
-            .disableHtmlEscaping()
-            .create();
+    private final JsonAnswers json;
 
-    AdminApi(Console console) {
+    AdminApi(Console console, Backlog backlog) {
+        this.json = new JsonAnswers(backlog);
         this.console = console;
     }
 
@@ -194,6 +191,10 @@ final class AdminApi {
     }
 
     private static void fail(Context context, Throwable failure) {
+        if (failure.getCause() instanceof RejectedExecutionException refused) {
+            Answer.error(503, refused.getMessage() + ". try again later").answer(context);
+            return;
+        }
         if (!(failure instanceof TimeoutException)) {
             log.warn("A request to {} failed: {}", context.path(), failure.toString());
         }
@@ -201,8 +202,7 @@ final class AdminApi {
     }
 
     private void answer(Context context, int status, Object value) {
-        context.header("Cache-Control", "no-store");
-        new Answer(status, Answer.JSON, json.toJson(value)).answer(context);
+        json.send(context, status, value);
     }
 
     private static <T> CompletableFuture<T> within(CompletionStage<T> stage) {

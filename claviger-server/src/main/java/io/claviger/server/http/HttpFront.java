@@ -131,7 +131,7 @@ public final class HttpFront implements Front {
         SessionCookie cookie = new SessionCookie(
                 config.ldlm().restSessionIdle(), config.security().encrypts());
         new RestApi(sessions, cookie, guard.backlog(), console.isPresent()).register(javalin.routes);
-        console.ifPresent(data -> new AdminApi(data).register(javalin.routes));
+        console.ifPresent(data -> new AdminApi(data, guard.backlog()).register(javalin.routes));
     }
 
     private ServerConnector connector(Server server) {
@@ -140,6 +140,8 @@ public final class HttpFront implements Front {
         // Accept every path. Javalin compares paths as they are written, so no path has two meanings.
         http.setUriCompliance(UriCompliance.LEGACY);
         http.setRequestHeaderSize(HttpLimits.MAX_HEADER_BYTES);
+        // Otherwise each connection keeps a large table of the headers that it has seen.
+        http.setHeaderCacheSize(0);
         HttpConnections connections = new HttpConnections(http, guard.places(), HttpLimits.ARRIVAL);
         ServerConnector connector = new ServerConnector(server, connections);
         connector.setIdleTimeout(HttpLimits.IDLE.toMillis());

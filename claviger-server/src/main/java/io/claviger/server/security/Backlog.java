@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the memory for unfinished requests and for answers that clients do not read. Together they may use a quarter
+ * Limits the memory for unfinished requests and for answers that clients do not read. Together they may use an eighth
  * of the process's heap. Above that, the connection with the largest part is closed. Thread-safe.
  */
 public final class Backlog {
-    private static final int PART_OF_MEMORY = 4;
+    private static final int PART_OF_MEMORY = 8;
     private static final Logger log = LoggerFactory.getLogger(Backlog.class);
 
     private final long most;
@@ -34,6 +34,11 @@ public final class Backlog {
 
     Backlog(long most) {
         this.most = most;
+    }
+
+    /** Returns the limit in bytes. */
+    public long limitBytes() {
+        return most;
     }
 
     /** Returns the part of a connection. */
@@ -108,7 +113,7 @@ public final class Backlog {
             unfinished = ofRequest;
             ChannelOutboundBuffer answers = channel.unsafe().outboundBuffer();
             long unsent = answers == null ? 0 : answers.totalPendingWriteBytes();
-            set(ofRequest + unsent);
+            set(channel.isOpen() ? ofRequest + unsent : 0);
             if (unsent > 0 && !isSending) {
                 isSending = true;
                 // Measure again in a later task, since Netty counts a write until all its listeners have run.

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -330,5 +331,19 @@ class AdminApiE2eTest {
         }
         assertThat(get("/openapi.json").getAsJsonObject("paths").has("/metrics"))
                 .isFalse();
+    }
+
+    @Test
+    void aPageOfLongNamesArrivesWhole_alsoForManyAtOnce() {
+        TestConnection client = connect("test");
+        List<String> names =
+                IntStream.range(0, 5).mapToObj(i -> i + "鍵\"".repeat(30_000)).toList();
+        for (int i = 0; i < names.size(); i++) {
+            acquire(client, names.get(i), i + 1);
+        }
+        IntStream.range(0, 8)
+                .parallel()
+                .forEach(i -> assertThat(names(get("/api/v1/locks?sort=name").getAsJsonArray("locks")))
+                        .isEqualTo(names));
     }
 }
