@@ -2,6 +2,7 @@ package io.claviger.server.grpc;
 
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeConnection;
@@ -80,8 +81,9 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
         Channel channel = (Channel) accepted;
         SocketAddress client = channel.remoteAddress();
         // The address is null if the client has already disconnected.
-        Optional<Place> place =
-                client == null ? Optional.empty() : guard.places().enter(client, channel::close);
+        Optional<Place> place = client == null
+                ? Optional.empty()
+                : guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, channel::close);
         if (place.isEmpty()) {
             channel.unsafe().closeForcibly();
             return;
@@ -104,6 +106,7 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
     }
 
     private void serveNative(NativeSessions sessions, Channel channel, Place place) {
+        place.resize(Places.PLAIN_BYTES);
         Transport.keepAlive(channel);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()

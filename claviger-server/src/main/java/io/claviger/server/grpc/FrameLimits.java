@@ -11,16 +11,27 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import java.util.Map;
 
 /**
  * Limits the resources that the pending calls of a connection use. Ends connections that send too many empty frames,
- * and counts the bytes of requests. An answer is at most as long as its request, so this also limits answers that the
+ * and counts the memory of calls. An answer is at most as long as its request, so this also limits answers that the
  * client does not read.
  */
 final class FrameLimits extends ChannelInboundHandlerAdapter {
     /** How many empty frames in a row are allowed. A gRPC client sends an empty frame only to end a call. */
     static final int MAX_EMPTY_FRAMES = 16;
+
+    /** The approximate memory of a call without its headers and its message. */
+    static final int CALL_BYTES = 2 * 1024;
+
+    private static final int HEADER_BYTES = 64;
+
+    /** The memory of a call of the reflection service. It has long answers, of which gRPC buffers 32 KiB and one more. */
+    private static final int REFLECTION_BYTES = 64 * 1024;
 
     private final Backlog backlog;
 
@@ -63,8 +74,34 @@ final class FrameLimits extends ChannelInboundHandlerAdapter {
             if (empty > MAX_EMPTY_FRAMES) {
                 throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many empty frames");
             }
-            add(connection.stream(stream), data.readableBytes());
+            // A byte of UTF-8 may take two bytes in a string.
+            add(connection.stream(stream), 2 * data.readableBytes());
             return super.onDataRead(context, stream, data, padding, last);
+        }
+
+        @Override
+        public void onHeadersRead(
+                ChannelHandlerContext context,
+                int stream,
+                Http2Headers headers,
+                int dependency,
+                short weight,
+                boolean exclusive,
+                int padding,
+                boolean last)
+                throws Http2Exception {
+            add(connection.stream(stream), bytesOf(headers));
+            super.onHeadersRead(context, stream, headers, dependency, weight, exclusive, padding, last);
+        }
+
+        private static int bytesOf(Http2Headers headers) {
+            int bytes = AsciiString.contains(headers.path(), "ServerReflection") ? REFLECTION_BYTES : CALL_BYTES;
+            for (Map.Entry<CharSequence, CharSequence> header : headers) {
+                bytes += HEADER_BYTES
+                        + header.getKey().length()
+                        + header.getValue().length();
+            }
+            return bytes;
         }
 
         private void add(Http2Stream call, int more) {

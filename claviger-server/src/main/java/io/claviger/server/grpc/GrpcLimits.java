@@ -11,6 +11,9 @@ final class GrpcLimits {
     /** The longest headers of a call, in bytes. They contain gRPC's own headers and a password. */
     static final int MAX_HEADER_BYTES = 16 * 1024;
 
+    /** The approximate memory of a connection without calls, with full tables of headers. */
+    static final int CONNECTION_BYTES = 16 * 1024;
+
     /** How long a new connection may take to begin HTTP/2, including TLS. */
     static final long HANDSHAKE_SECONDS = 10;
 

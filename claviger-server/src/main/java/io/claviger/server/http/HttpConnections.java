@@ -66,7 +66,8 @@ final class HttpConnections extends HttpConnectionFactory {
         @Override
         public void onOpen() {
             EndPoint client = getEndPoint();
-            place = places.enter(client.getRemoteSocketAddress(), client::close).orElse(null);
+            place = places.enter(client.getRemoteSocketAddress(), HttpLimits.CONNECTION_BYTES, client::close)
+                    .orElse(null);
             if (place == null) {
                 client.close();
                 return;

@@ -16,6 +16,9 @@ final class HttpLimits {
      */
     static final int MAX_HEADER_BYTES = 16 * 1024;
 
+    /** The approximate memory of a connection with the longest headers. */
+    static final int CONNECTION_BYTES = 48 * 1024;
+
     /** The limit of REST sessions. When it is reached, a new session replaces a session without locks. */
     static final int MAX_SESSIONS = 10_000;
 

@@ -205,7 +205,8 @@ final class RestApi {
             }
             read.writeBytes(BufferUtil.toArray(chunk.getByteBuffer()));
             chunk.release();
-            waiting.set(read.size());
+            // The body is there as bytes, as text and as a request.
+            waiting.set(3L * read.size());
             if (read.size() > HttpLimits.MAX_BODY_BYTES) {
                 body.completeExceptionally(new BadBodyException(Answer.TOO_LARGE));
             } else if (chunk.isLast()) {

@@ -36,6 +36,9 @@ public final class Guard implements AutoCloseable {
     /** How long a TLS handshake may take. */
     public static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(10);
 
+    /** The approximate memory that TLS adds to a connection. */
+    private static final int TLS_BYTES = 16 * 1024;
+
     private final @Nullable ReloadingTls tls;
     private final @Nullable PasswordCheck password;
     private final Places places;
@@ -46,7 +49,11 @@ public final class Guard implements AutoCloseable {
     private Guard(@Nullable ReloadingTls tls, @Nullable Password password, int maxConnections) {
         this.tls = tls;
         this.password = password == null ? null : new PasswordCheck(password, System::nanoTime);
-        this.places = new Places(Places.possible(maxConnections), password != null);
+        this.places = new Places(
+                Places.possible(maxConnections),
+                password != null,
+                Runtime.getRuntime().maxMemory(),
+                tls == null ? 0 : TLS_BYTES);
         this.looking = tls == null ? null : startLooking(tls);
     }
 

@@ -23,6 +23,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  * <li>An address may use at most half of the places that other addresses have left, but at least 64. So one machine
  *     alone cannot keep all others out.
+ *   <li>The connections may use a quarter of the heap, and an address no more than is then still free. Each protocol
+ *       says how much memory one of its connections takes.
  * <li>If the server has a password, clients that have not sent it yet may use an eighth of the places, and each has 30
  *     s. When there are too many, the one that has waited longest is closed. Regular clients send the password at once.
  * </ul>
@@ -33,6 +35,11 @@ public final class Places {
 
     /** How many places an address may use in any case, as long as there are free ones. */
     public static final int ALWAYS = 64;
+
+    /** The approximate memory of a connection of the text or the native protocol. */
+    public static final int PLAIN_BYTES = 3 * 1024;
+
+    private static final int PART_OF_HEAP = 4;
 
     /** Clients that have not sent the password may use one in this many places. */
     private static final int PART_OF_STRANGERS = 8;
@@ -48,10 +55,14 @@ public final class Places {
 
     private final int all;
     private final boolean asksForProof;
+    private final long allBytes;
+    private final int tlsBytes;
+    private final Map<String, Long> bytesFrom = new HashMap<>();
     private final Map<String, Integer> takenFrom = new HashMap<>();
     private final Set<Place> strangers = new LinkedHashSet<>();
     private final RareMessage refusal = new RareMessage();
     private int taken;
+    private long takenBytes;
 
     /**
      * Creates the limit.
@@ -60,6 +71,13 @@ public final class Places {
      * @param asksForProof whether clients must send a password, after which {@link Place#passwordAccepted()} is called
      */
     public Places(int all, boolean asksForProof) {
+        this(all, asksForProof, Runtime.getRuntime().maxMemory(), 0);
+    }
+
+    /** Creates the limit for a heap, and for connections that need more memory because they are encrypted. */
+    Places(int all, boolean asksForProof, long heapBytes, int tlsBytes) {
+        this.allBytes = heapBytes / PART_OF_HEAP;
+        this.tlsBytes = tlsBytes;
         this.all = all;
         this.asksForProof = asksForProof;
     }
@@ -87,8 +105,13 @@ public final class Places {
      * @param close closes the connection
      */
     public Optional<Place> enter(@Nullable SocketAddress from, Runnable close) {
+        return enter(from, PLAIN_BYTES, close);
+    }
+
+    /** Takes a place like the other method, for a connection that takes this much memory. */
+    public Optional<Place> enter(@Nullable SocketAddress from, int bytes, Runnable close) {
         Place place = new Place(Network.of(from), close);
-        if (!take(place, from)) {
+        if (!take(place, bytes, from)) {
             return Optional.empty();
         }
         if (asksForProof) {
@@ -98,7 +121,7 @@ public final class Places {
         return Optional.of(place);
     }
 
-    private synchronized boolean take(Place place, @Nullable SocketAddress from) {
+    private synchronized boolean take(Place place, int bytes, @Nullable SocketAddress from) {
         int fromThere = takenFrom.getOrDefault(place.network, 0);
         int notOfOthers = all - taken + fromThere;
         if (taken >= all || fromThere >= Math.max(ALWAYS, notOfOthers / 2)) {
@@ -112,6 +135,18 @@ public final class Places {
             }
             return false;
         }
+        long bytesThere = fromThere < ALWAYS ? 0 : bytesFrom.getOrDefault(place.network, 0L);
+        if (takenBytes + bytesThere + bytes + tlsBytes > allBytes) {
+            if (refusal.isDue()) {
+                log.warn(
+                        "Connections of {} are refused for lack of memory: it has {}, and all clients have {}. Raise the heap with -Xmx",
+                        from,
+                        fromThere,
+                        taken);
+            }
+            return false;
+        }
+        place.resize(bytes);
         taken++;
         takenFrom.put(place.network, fromThere + 1);
         if (asksForProof) {
@@ -131,6 +166,7 @@ public final class Places {
         private final String network;
         private final Runnable close;
         private boolean left;
+        private int bytes;
         private volatile @Nullable Future<?> limit;
 
         private Place(String network, Runnable close) {
@@ -153,6 +189,22 @@ public final class Places {
             cancelLimit();
         }
 
+        /** Sets the memory of the connection, when its protocol is known. */
+        public void resize(int protocolBytes) {
+            synchronized (Places.this) {
+                if (!left) {
+                    count(protocolBytes + tlsBytes);
+                }
+            }
+        }
+
+        private void count(int now) {
+            takenBytes += now - bytes;
+            long ofNetwork = bytesFrom.getOrDefault(network, 0L) + now - bytes;
+            bytesFrom.compute(network, (key, before) -> ofNetwork == 0 ? null : ofNetwork);
+            bytes = now;
+        }
+
         /** Frees the place, because the connection has ended. */
         public void leave() {
             synchronized (Places.this) {
@@ -161,6 +213,7 @@ public final class Places {
                 }
                 left = true;
                 taken--;
+                count(0);
                 takenFrom.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
             }
             passwordAccepted();

@@ -85,4 +85,19 @@ class PlacesTest {
         assertThat(Places.possible(70)).isEqualTo(70);
         assertThat(Places.possible(Integer.MAX_VALUE)).isPositive();
     }
+
+    @Test
+    void theConnectionsOfAnAddressTakeAtMostHalfOfTheMemoryForConnections() {
+        Places places = new Places(20_000, false, 4 * 400_000, 0);
+        InetSocketAddress greedy = new InetSocketAddress("10.0.0.1", 1);
+        List<Place> taken = new ArrayList<>();
+        for (int i = 0; i < 1_000; i++) {
+            places.enter(greedy, 1_000, () -> {}).ifPresent(taken::add);
+        }
+        assertThat(taken).hasSize(200);
+        assertThat(places.enter(new InetSocketAddress("10.0.0.2", 1), 1_000, () -> {}))
+                .isPresent();
+        taken.forEach(Place::leave);
+        assertThat(places.enter(greedy, 399_000, () -> {})).isPresent();
+    }
 }
