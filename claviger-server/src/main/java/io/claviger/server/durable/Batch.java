@@ -15,30 +15,35 @@ final class Batch {
      */
     private static final int FULL_BYTES = 256 * 1024;
 
-    /** A command with the future of its reply. A rejected command is not written, and its reply is already known. */
-    record Item(Command command, Event.@Nullable Reply refusal, CompletableFuture<Event.Reply> reply) {}
+    /**
+     * A command with the future of its reply. A rejected command is neither written nor kept, and its reply is already
+     * known.
+     *
+     * @param bytes the memory of this item
+     */
+    record Item(
+            @Nullable Command command,
+            Event.@Nullable Reply refusal,
+            CompletableFuture<Event.Reply> reply,
+            int bytes) {}
 
     private final List<Item> items = new ArrayList<>();
     private final List<byte[]> written = new ArrayList<>();
     private int bytes;
 
-    void add(Command command, byte[] form, CompletableFuture<Event.Reply> reply) {
-        items.add(new Item(command, null, reply));
+    /** Adds a command with its encoded form. */
+    void add(Item item, byte[] form) {
+        items.add(item);
         written.add(form);
         bytes += form.length;
     }
 
-    void refuse(Command command, Event.Reply refusal, CompletableFuture<Event.Reply> reply) {
-        items.add(new Item(command, refusal, reply));
+    void refuse(Item item) {
+        items.add(item);
     }
 
     List<Item> items() {
         return items;
-    }
-
-    /** Returns the encoded length of all commands that go into the log. */
-    int bytes() {
-        return bytes;
     }
 
     boolean isFull() {

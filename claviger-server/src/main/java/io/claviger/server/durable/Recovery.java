@@ -115,7 +115,14 @@ public final class Recovery {
         }
         LockMachine machine = Objects.requireNonNull(state.machine(), "the log has confirmed the state");
         machine.observe(observer);
-        ReplicatedSequencer leading = new ReplicatedSequencer(loop, isOnLoop, time, log, state.halt(), machine);
+        ReplicatedSequencer leading = new ReplicatedSequencer(
+                loop,
+                isOnLoop,
+                time,
+                log,
+                state.halt(),
+                machine,
+                Runtime.getRuntime().maxMemory());
         state.leadBy(leading);
         loop.execute(() -> leading.takeOver(limits, takeover.connectionsEndAfter(), takeover.keptLease()));
         return leading;

@@ -10,6 +10,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.MachineClock;
 import io.claviger.server.sequencer.MemoryReport;
 import io.claviger.server.sequencer.Observers;
@@ -45,10 +46,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Rejections.</b> If the disk is full, or too many commands wait for it, commands that store something new are
  * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases and ends of sessions are always accepted.
+ * {@link WaitingCommands} limits the memory of what waits.
  */
 public final class ReplicatedSequencer implements Sequencer {
-    /** The total length of commands that may wait for the disk before new ones are rejected: 64 MiB. */
-    static final long MAX_WAITING_BYTES = 64L << 20;
 
     /**
      * How long the renewal of a session waits for other commands to share an entry, so that many idle clients cause few
@@ -80,9 +80,10 @@ public final class ReplicatedSequencer implements Sequencer {
     // The fields below are confined to the event loop.
     private final Observers observers = new Observers();
     private final MemoryReport memory = new MemoryReport();
+    private final WaitingCommands waiting;
     private final ArrayDeque<Batch> underWay = new ArrayDeque<>();
     private Batch next = new Batch();
-    private long waitingBytes;
+
     private boolean flushScheduled;
     private boolean renewalsWait;
 
@@ -100,7 +101,9 @@ public final class ReplicatedSequencer implements Sequencer {
             TimeSource time,
             ReplicatedLog entries,
             Consumer<Throwable> halt,
-            LockMachine machine) {
+            LockMachine machine,
+            long heapBytes) {
+        this.waiting = new WaitingCommands(heapBytes);
         this.loop = loop;
         this.isOnLoop = isOnLoop;
         this.time = time;
@@ -179,13 +182,34 @@ public final class ReplicatedSequencer implements Sequencer {
         return reply;
     }
 
+    @Override
+    public long allowanceBytes() {
+        return waiting.allowanceBytes();
+    }
+
+    @Override
+    public boolean hasRoomForReply(Command command) {
+        // After this server has resigned, another thread uses the state.
+        return closed || machine.hasRoomForReply(command);
+    }
+
     private void add(Command command, CompletableFuture<Event.Reply> reply) {
         if (closed) {
             reply.completeExceptionally(new RejectedExecutionException("the server is closing"));
             return;
         }
-        if ((diskFull || waitingBytes >= MAX_WAITING_BYTES) && storesSomethingNew(command)) {
+        if (waiting.shutsOut(command, machine)) {
+            reply.completeExceptionally(new RejectedExecutionException("too many commands wait for the disk"));
+            return;
+        }
+        int bytes = CommandBytes.of(command);
+        boolean stores = storesSomethingNew(command);
+        if ((diskFull && stores) || (!waiting.hasRoomFor(bytes) && (stores || bytes > WaitingCommands.LONG_BYTES))) {
             refuse(command, Rejection.NO_STORAGE, reply);
+            return;
+        }
+        if (memory.refusal(command, machine) != null) {
+            refuse(command, Rejection.NO_MEMORY, reply);
             return;
         }
         byte[] form;
@@ -200,8 +224,9 @@ public final class ReplicatedSequencer implements Sequencer {
             refuse(command, value ? Rejection.VALUE_TOO_LONG : Rejection.INVALID_NAME, reply);
             return;
         }
-        waitingBytes += form.length;
-        next.add(command, form, reply);
+        Batch.Item item = new Batch.Item(command, null, reply, bytes);
+        waiting.add(item);
+        next.add(item, form);
         if (next.isFull()) {
             flush();
         } else if (command instanceof Command.RenewSession) {
@@ -222,7 +247,9 @@ public final class ReplicatedSequencer implements Sequencer {
         long session = command instanceof Command.OpenSession open
                 ? open.session()
                 : command.origin().session();
-        next.refuse(command, new Event.Rejected(session, reason), reply);
+        Batch.Item item = new Batch.Item(null, new Event.Rejected(session, reason), reply, CommandBytes.BASE);
+        waiting.add(item);
+        next.refuse(item);
         scheduleFlush();
     }
 
@@ -296,18 +323,20 @@ public final class ReplicatedSequencer implements Sequencer {
             return;
         }
         for (Batch.Item item : batch.items()) {
-            if (item.refusal() != null) {
+            waiting.remove(item);
+            Command command = item.command();
+            if (command == null) {
                 item.reply().complete(item.refusal());
                 continue;
             }
-            List<Event> events = apply(nowNanos, item.command());
+            List<Event> events = apply(nowNanos, command);
             memory.look(events.get(0), machine);
             item.reply().complete((Event.Reply) events.get(0));
             for (int i = 1; i < events.size(); i++) {
                 observers.tell((Event.Notice) events.get(i));
             }
         }
-        waitingBytes -= batch.bytes();
+
         answerRefusals();
         if (heldBack) {
             heldBack = false;
@@ -331,7 +360,10 @@ public final class ReplicatedSequencer implements Sequencer {
     private void answerRefusals() {
         for (Batch oldest = underWay.peek(); oldest != null && !oldest.isLogged(); oldest = underWay.peek()) {
             underWay.remove();
-            oldest.items().forEach(item -> item.reply().complete(item.refusal()));
+            for (Batch.Item item : oldest.items()) {
+                waiting.remove(item);
+                item.reply().complete(item.refusal());
+            }
         }
     }
 

@@ -15,11 +15,13 @@ import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.sequencer.Acquisition;
+import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,9 @@ public final class LdlmSession {
     private State state = State.NEW;
     private Origin origin = Origin.unnumbered(0);
     private long newestToken;
+
+    /** The memory of the commands that the sequencer has not answered. */
+    private long unansweredBytes;
 
     /**
      * The progress of the session. The engine knows the session while it is open. If its locks survive it, the engine
@@ -225,7 +230,8 @@ public final class LdlmSession {
         } else if (chosen.isPresent() && !all.reserve(chosen.get(), acquisition)) {
             reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.KEY_IN_USE));
         } else {
-            acquisition.start(command(asked, chosen.orElseGet(all::nextKey)), asked.waitNanos());
+            Command.Acquire command = command(asked, chosen.orElseGet(all::nextKey));
+            count(command, acquisition.start(command, asked.waitNanos()));
         }
         return acquisition;
     }
@@ -293,10 +299,14 @@ public final class LdlmSession {
     }
 
     /**
-     * Opens the session with its first request. Returns false, and answers the request, if the session has ended or
-     * there are too many sessions.
+     * Opens the session with its first request. Returns false, and answers the request, if the session has ended,
+     * has too many unanswered commands, or there are too many sessions.
      */
     private boolean open(LdlmReply<?> reply) {
+        if (unansweredBytes > all.sequencer().allowanceBytes()) {
+            reply.unavailable("too many requests of this client wait for the disk; nothing was done. Try again later");
+            return false;
+        }
         openIfNew();
         if (state == State.OPEN) {
             return true;
@@ -376,7 +386,18 @@ public final class LdlmSession {
     }
 
     private void submit(Command command, LdlmReply<?> reply, Consumer<Event.Reply> then) {
-        all.loop().await(all.sequencer().submit(command), then, unknown -> outcomeUnknown(reply));
+        CompletionStage<Event.Reply> answer = all.sequencer().submit(command);
+        count(command, answer);
+        all.loop().await(answer, then, unknown -> outcomeUnknown(reply));
+    }
+
+    /** Counts the memory of a command until its answer, even if the client cancels its call before. */
+    private void count(Command command, CompletionStage<?> answer) {
+        if (!answer.toCompletableFuture().isDone()) {
+            int bytes = CommandBytes.of(command);
+            unansweredBytes += bytes;
+            answer.whenComplete((reply, failure) -> all.loop().run(() -> unansweredBytes -= bytes));
+        }
     }
 
     private void outcomeUnknown(LdlmReply<?> reply) {

@@ -42,6 +42,16 @@ public final class MeasuredSequencer implements Sequencer {
     }
 
     @Override
+    public long allowanceBytes() {
+        return sequencer.allowanceBytes();
+    }
+
+    @Override
+    public boolean hasRoomForReply(Command command) {
+        return sequencer.hasRoomForReply(command);
+    }
+
+    @Override
     public void subscribe(long session, Consumer<Event.Notice> observer) {
         sequencer.subscribe(session, observer);
     }

@@ -6,6 +6,8 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.netty.util.concurrent.Future;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -94,13 +96,14 @@ public final class Acquisition {
      * Submits the request.
      *
      * @param waitNanos the longest wait; {@link Long#MAX_VALUE} = no limit
+     * @return completes when the sequencer has answered the command
      */
-    public void start(Command.Acquire command, long waitNanos) {
+    public CompletionStage<?> start(Command.Acquire command, long waitNanos) {
         if (state == State.CANCELLED) {
-            return;
+            return CompletableFuture.completedFuture(null);
         }
         key = command.key();
-        submit(command, answer -> {
+        return submit(command, answer -> {
             if (answer instanceof Event.Queued queued) {
                 queued(queued, waitNanos);
             } else if (answer instanceof Event.Granted granted && !outcome.isOfEarlierCall(granted)) {
@@ -210,8 +213,10 @@ public final class Acquisition {
         loop.await(sequencer.submit(release), answer -> settled.run(), unknown -> settled.run());
     }
 
-    private void submit(Command command, Consumer<Event.Reply> then) {
-        loop.await(sequencer.submit(command), then, failure -> unknown());
+    private CompletionStage<?> submit(Command command, Consumer<Event.Reply> then) {
+        CompletionStage<Event.Reply> reply = sequencer.submit(command);
+        loop.await(reply, then, failure -> unknown());
+        return reply;
     }
 
     /**

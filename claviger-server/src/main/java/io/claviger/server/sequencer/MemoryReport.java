@@ -1,11 +1,13 @@
 package io.claviger.server.sequencer;
 
+import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionView;
 import io.claviger.server.security.RareMessage;
 import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +22,19 @@ public final class MemoryReport {
 
     /** Creates a report for one engine. */
     public MemoryReport() {}
+
+    /** Returns the rejection of a command whose data does not fit into the memory, and logs it; null if the data fits. */
+    public Event.@Nullable Reply refusal(Command command, LockMachine machine) {
+        if (machine.hasRoomFor(command)) {
+            return null;
+        }
+        long session = command instanceof Command.OpenSession open
+                ? open.session()
+                : command.origin().session();
+        Event.Reply refusal = new Event.Rejected(session, Rejection.NO_MEMORY);
+        look(refusal, machine);
+        return refusal;
+    }
 
     /** Logs a warning if the answer is a rejection for lack of memory, at most every 10 s. */
     public void look(Event reply, LockMachine machine) {

@@ -34,6 +34,20 @@ public interface Sequencer extends AutoCloseable {
     CompletionStage<Event.Reply> submit(Command command);
 
     /**
+     * Returns how much memory the unanswered commands of one connection may take now, counted by {@link CommandBytes}.
+     * Beyond that, a front submits no further request of the connection until it has a reply. A connection without
+     * unanswered commands may always submit one. The result shrinks while commands wait for the disk.
+     */
+    default long allowanceBytes() {
+        return CommandBytes.MAX_PER_CONNECTION;
+    }
+
+    /** Returns {@link LockMachine#hasRoomForReply} for the current state. Must be called on the engine's thread. */
+    default boolean hasRoomForReply(Command command) {
+        return true;
+    }
+
+    /**
      * Adds a session. From now on its notices go to the observer, on a thread of the sequencer. Must be called before
      * the command that opens the session.
      */

@@ -110,6 +110,11 @@ public final class VolatileSequencer implements Sequencer {
     }
 
     @Override
+    public boolean hasRoomForReply(Command command) {
+        return machine.hasRoomForReply(command);
+    }
+
+    @Override
     public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
         return later(() -> {
             apply(TICK);
@@ -206,6 +211,10 @@ public final class VolatileSequencer implements Sequencer {
     }
 
     private Event.Reply apply(Command command) {
+        Event.Reply refusal = memory.refusal(command, machine);
+        if (refusal != null) {
+            return refusal;
+        }
         long now = clock.nowNanos();
         Event.Reply reply = step(now, command);
         armTimer(now);

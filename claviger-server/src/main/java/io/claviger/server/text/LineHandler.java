@@ -20,6 +20,11 @@ interface LineHandler {
         return TextLimits.MAX_LINE;
     }
 
+    /** Returns the memory of the requests that wait, beyond what the engine counts. */
+    default long keptBytes() {
+        return 0;
+    }
+
     /** Called after the last line when the client has closed its sending side. May be called several times. */
     void inputEnded();
 

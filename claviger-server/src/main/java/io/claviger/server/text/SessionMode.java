@@ -9,8 +9,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.server.net.LogText;
 import io.claviger.server.text.Request.Form;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,26 +46,46 @@ final class SessionMode implements LineHandler {
     private static final byte[] STATS = ascii("stats,id:");
     private static final byte[] ERR = ascii("err,");
     private static final byte[] ID = ascii(",id:");
+    private static final byte[] NO_ID = {};
+
+    /** The approximate memory of a lock request without an answer, with its timer and without its id. */
+    private static final int PENDING_LOCK_BYTES = 300;
+
+    /** How many requests for statistics may be without an answer before the next line waits. */
+    private static final int MAX_PENDING_STATS = 16;
 
     private final TextConnection connection;
     private final TextStats stats;
     private final String label;
     private @Nullable TextSession session;
 
-    /** Lock requests without an answer, by id and by key. */
-    private final Map<String, PendingLock> pendingById = new HashMap<>();
+    /** Lock requests without an answer, by id and by key. Unlike a hash table, a tree shrinks after a burst. */
+    private final Map<String, PendingLock> pendingById = new TreeMap<>();
 
-    private final Map<OwnerKey, PendingLock> pendingByKey = new HashMap<>();
+    private final Map<OwnerKey, PendingLock> pendingByKey = new TreeMap<>();
+
+    private long pendingBytes;
+    private int pendingStats;
 
     SessionMode(TextConnection connection, String label) {
         this.connection = connection;
         this.stats = connection.front().stats();
-        this.label = label;
+        this.label = TextSession.cut(label);
     }
 
     @Override
     public boolean isBusy() {
-        return session != null && session.unanswered() >= TextLimits.MAX_UNANSWERED;
+        return pendingStats >= MAX_PENDING_STATS || (session != null && session.isBusy());
+    }
+
+    @Override
+    public long keptBytes() {
+        return pendingBytes;
+    }
+
+    /** Returns the memory of a pending request, which has its id as bytes and as text. */
+    private static long bytesOf(PendingLock pending) {
+        return PENDING_LOCK_BYTES + 3L * pending.id().length;
     }
 
     @Override
@@ -83,6 +103,7 @@ final class SessionMode implements LineHandler {
         pendingById.values().forEach(PendingLock::abandon);
         pendingById.clear();
         pendingByKey.clear();
+        pendingBytes = 0;
         if (session != null) {
             session.end(() -> {});
         }
@@ -91,14 +112,14 @@ final class SessionMode implements LineHandler {
     @Override
     public void line(Request request) {
         if (request.form() == Form.NOT_UTF8) {
-            inOrder(() -> refuse("bad-request"));
+            inOrder(NO_ID, () -> refuse("bad-request"));
             return;
         }
         byte[] id = request.bytes(Param.ID);
         String fault = fault(request, id);
         if (fault != null) {
             boolean echo = id.length != 0 && !isTooLong(id);
-            inOrder(() -> {
+            inOrder(id, () -> {
                 if (echo) {
                     refuse(fault, id);
                 } else {
@@ -110,16 +131,16 @@ final class SessionMode implements LineHandler {
         try {
             act(request, id);
         } catch (Refusal refusal) {
-            inOrder(() -> refuse(refusal.reason(), id));
+            inOrder(id, () -> refuse(refusal.reason(), id));
         }
     }
 
     /** Sends an answer that does not depend on the engine, after the answers to earlier requests. */
-    private void inOrder(Runnable answer) {
+    private void inOrder(byte[] id, Runnable answer) {
         if (session == null) {
             answer.run();
         } else {
-            session.inOrder(answer);
+            session.inOrder(id.length, answer);
         }
     }
 
@@ -147,9 +168,9 @@ final class SessionMode implements LineHandler {
             case RELEASE -> release(keyOf(request), id);
             case REFRESH -> refresh(keyOf(request), request.nanos(Param.LEASE, 0), id);
             case CANCEL -> cancel(id);
-            case PING -> inOrder(() -> answer(PONG, id));
+            case PING -> inOrder(id, () -> answer(PONG, id));
             case STATS -> stats(id);
-            default -> inOrder(() -> refuse("bad-action", id));
+            default -> inOrder(id, () -> refuse("bad-action", id));
         }
     }
 
@@ -164,6 +185,7 @@ final class SessionMode implements LineHandler {
         if (!pending.isAnswered()) {
             pendingById.put(text(id), pending);
             pendingByKey.put(pending.key(), pending);
+            pendingBytes += bytesOf(pending);
         }
     }
 
@@ -192,27 +214,33 @@ final class SessionMode implements LineHandler {
     private void cancel(byte[] id) {
         PendingLock pending = pending(id);
         if (pending == null) {
-            inOrder(() -> refuse("not waiting", id));
+            inOrder(id, () -> refuse("not waiting", id));
         } else {
             pending.cancel();
         }
     }
 
     private void stats(byte[] id) {
+        pendingStats++;
         connection
                 .front()
                 .statsLine()
                 .whenComplete((json, failure) -> connection.onLoop(() -> {
+                    if (pendingStats-- == MAX_PENDING_STATS) {
+                        connection.resume();
+                    }
                     if (failure != null) {
                         connection.drop("the server did not answer a query");
                     } else if (!connection.isEnding()) {
-                        inOrder(() -> connection
-                                .line()
-                                .add(STATS)
-                                .add(id)
-                                .add(",")
-                                .add(json)
-                                .end());
+                        inOrder(
+                                id,
+                                () -> connection
+                                        .line()
+                                        .add(STATS)
+                                        .add(id)
+                                        .add(",")
+                                        .add(json)
+                                        .end());
                     }
                 }));
     }
@@ -257,6 +285,7 @@ final class SessionMode implements LineHandler {
     void forget(PendingLock pending) {
         if (!pendingByKey.isEmpty() && pendingByKey.remove(pending.key()) != null) {
             pendingById.remove(text(pending.id()));
+            pendingBytes -= bytesOf(pending);
         }
     }
 

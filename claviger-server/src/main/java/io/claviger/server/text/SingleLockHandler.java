@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SingleLockHandler implements LineHandler {
     private static final Logger log = LoggerFactory.getLogger(SingleLockHandler.class);
+    private static final int SHORT_NAME = 256;
     private static final byte[] OK = ascii("ok");
     private static final byte[] NOT_GRANTED = ascii("not-granted");
     private static final byte[] RELEASED = ascii("released");
@@ -63,6 +64,12 @@ final class SingleLockHandler implements LineHandler {
 
     SingleLockHandler(TextConnection connection) {
         this.connection = connection;
+    }
+
+    @Override
+    public long keptBytes() {
+        // The place of the connection covers a short name.
+        return asked == null ? 0 : Character.BYTES * Math.max(0L, asked.name().length() - SHORT_NAME);
     }
 
     @Override
@@ -170,7 +177,7 @@ final class SingleLockHandler implements LineHandler {
             return;
         }
         asked = lock;
-        clientId = request.text(Param.CLIENT_ID);
+        clientId = TextSession.cut(request.text(Param.CLIENT_ID));
         state = State.ASKING;
         TextSession opened = TextSession.open(connection, label(request), this::notice);
         session = opened;

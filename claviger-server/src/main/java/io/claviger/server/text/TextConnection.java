@@ -433,7 +433,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
             out = null;
             channel.writeAndFlush(answers);
         }
-        waiting.set(in == null ? 0 : in.capacity(), channel);
+        waiting.set((in == null ? 0 : in.capacity()) + lineHandler.keptBytes(), channel);
     }
 
     private void linger() {

@@ -7,10 +7,12 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.security.Network;
+import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
-import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -27,7 +29,7 @@ final class TextSession {
     private final Origin origin;
 
     /** Answers that wait for the replies to earlier commands, each with the number of these commands. */
-    private final ArrayDeque<Deferred> deferred = new ArrayDeque<>(0);
+    private final Queue<Deferred> deferred = new ConcurrentLinkedQueue<>();
 
     private boolean ended;
     private long submitted;
@@ -35,7 +37,13 @@ final class TextSession {
     private long progressNanos;
     private boolean watched;
 
-    private record Deferred(long after, Runnable answer) {}
+    /** The memory of the unanswered commands and of the deferred answers. */
+    private long pendingBytes;
+
+    /** Whether lines may be waiting for replies. */
+    private boolean paused;
+
+    private record Deferred(long after, int bytes, Runnable answer) {}
 
     private TextSession(TextConnection connection, Consumer<Event.Notice> observer, long id) {
         this.connection = connection;
@@ -66,7 +74,7 @@ final class TextSession {
 
     /** Submits a command, and passes the reply on unless the session has ended meanwhile. */
     void submit(Command command, Consumer<Event.Reply> then) {
-        pass(sequencer.submit(command), reply -> {
+        pass(command, reply -> {
             if (!ended) {
                 then.accept(reply);
             }
@@ -79,25 +87,39 @@ final class TextSession {
             return;
         }
         ended = true;
-        pass(sequencer.submit(new Command.EndSession(origin)), reply -> then.run());
+        pass(new Command.EndSession(origin), reply -> then.run());
         sequencer.unsubscribe(origin.session());
     }
 
-    /** Gives an answer that needs no command, after the answers to all earlier commands. */
-    void inOrder(Runnable answer) {
+    /**
+     * Gives an answer that needs no command, after the answers to all earlier commands.
+     *
+     * @param idBytes the length of the id, which the answer keeps
+     */
+    void inOrder(int idBytes, Runnable answer) {
         if (unanswered() == 0) {
             answer.run();
         } else {
-            deferred.add(new Deferred(submitted, answer));
+            int bytes = CommandBytes.BASE + idBytes;
+            pendingBytes += bytes;
+            deferred.add(new Deferred(submitted, bytes, answer));
         }
     }
 
-    /** Returns the number of commands without a reply. */
-    long unanswered() {
+    /** Returns whether the next line has to wait for replies. Then the connection is resumed when enough have come. */
+    boolean isBusy() {
+        boolean busy = unanswered() >= TextLimits.MAX_UNANSWERED
+                || (unanswered() > 0 && pendingBytes >= sequencer.allowanceBytes());
+        paused |= busy;
+        return busy;
+    }
+
+    private long unanswered() {
         return submitted - answered;
     }
 
-    private void pass(CompletionStage<Event.Reply> stage, Consumer<Event.Reply> then) {
+    private void pass(Command command, Consumer<Event.Reply> then) {
+        CompletionStage<Event.Reply> stage = sequencer.submit(command);
         CompletableFuture<Event.Reply> future = stage.toCompletableFuture();
         if (future.isDone() && !future.isCompletedExceptionally()) {
             then.accept(future.join());
@@ -107,11 +129,14 @@ final class TextSession {
             progressNanos = System.nanoTime();
         }
         submitted++;
+        int bytes = CommandBytes.of(command);
+        pendingBytes += bytes;
         if (!watched) {
             watch(TextLimits.ANSWER_MILLIS);
         }
         stage.whenComplete((reply, failure) -> onLoop(() -> {
             answered++;
+            pendingBytes -= bytes;
             progressNanos = System.nanoTime();
             if (failure != null) {
                 connection.outcomeUnknown(String.valueOf(failure.getMessage()));
@@ -119,7 +144,10 @@ final class TextSession {
                 then.accept(reply);
             }
             answerDeferred();
-            if (unanswered() == TextLimits.MAX_UNANSWERED / 2) {
+            if (paused
+                    && unanswered() <= TextLimits.MAX_UNANSWERED / 2
+                    && pendingBytes <= sequencer.allowanceBytes() / 2) {
+                paused = false;
                 connection.resume();
             }
         }));
@@ -127,7 +155,9 @@ final class TextSession {
 
     private void answerDeferred() {
         while (!ended && !deferred.isEmpty() && deferred.peek().after() <= answered) {
-            deferred.remove().answer().run();
+            Deferred next = deferred.remove();
+            pendingBytes -= next.bytes();
+            next.answer().run();
         }
     }
 
@@ -149,7 +179,8 @@ final class TextSession {
         connection.onLoop(action);
     }
 
-    private static String cut(String label) {
+    /** Returns as much of a label as the engine accepts. */
+    static String cut(String label) {
         if (label.length() <= Limits.MAX_LABEL_LENGTH) {
             return label;
         }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +47,12 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     /** A connection begins with a fixed byte and the version of the protocol. */
     private static final int PREFACE_BYTES = 2;
 
+    /** How many bytes of frames may wait for the engine's thread before the server stops reading. */
+    private static final int MAX_QUEUED_BYTES = 256 * 1024;
+
+    /** The approximate memory of the task that passes a frame to the engine's thread. */
+    private static final int TASK_BYTES = 100;
+
     private final MachineLoop machine;
     private final Optional<PasswordCheck> password;
     private final boolean sameUser;
@@ -58,6 +65,12 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     private boolean spoken;
     private @Nullable Future<?> limit;
     private volatile boolean ended;
+
+    /** The memory of the frames that wait for the engine's thread. */
+    private final AtomicLong queued = new AtomicLong();
+
+    /** Whether the stream takes more frames. */
+    private volatile boolean wanted = true;
 
     /**
      * Creates the handler for a connection that begins with the native protocol.
@@ -80,8 +93,12 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         this.channel = channel;
         this.place = place;
         this.incoming = backlog.of(channel);
-        this.outgoing = backlog.of(channel);
         this.stream = new NativeStream(sessions, this);
+        this.outgoing = backlog.of(channel.remoteAddress(), () -> {
+            // Free the memory at once. The channel reports its end only after all other channels have been read.
+            machine.run(stream::gone);
+            channel.close();
+        });
     }
 
     // ------------------------------------------------------------------------------------------ receiving
@@ -126,10 +143,16 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         }
     }
 
+    /** Does not call the superclass, which would read on although reading is stopped, since it has decoded no message. */
     @Override
-    public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
-        super.channelReadComplete(ctx);
-        incoming.set(actualReadableBytes(), channel);
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        discardSomeReadBytes();
+        measure();
+    }
+
+    /** Counts the unfinished and the queued frames, and the bytes that the channel has not sent. */
+    private void measure() {
+        incoming.set(internalBuffer().capacity() + queued.get(), channel);
     }
 
     private void take(ByteBuf frame) {
@@ -143,7 +166,29 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         }
         byte[] copy = new byte[frame.readableBytes()];
         frame.readBytes(copy);
-        machine.run(() -> stream.frame(new ByteReader(copy)));
+        int bytes = copy.length + TASK_BYTES;
+        if (queued.addAndGet(bytes) > MAX_QUEUED_BYTES) {
+            updateReading();
+        }
+        machine.run(() -> {
+            stream.frame(new ByteReader(copy));
+            if (queued.getAndAdd(-bytes) > MAX_QUEUED_BYTES) {
+                onLoop(this::updateReading);
+            }
+        });
+    }
+
+    private void updateReading() {
+        channel.config().setAutoRead(ended || (wanted && queued.get() <= MAX_QUEUED_BYTES));
+        measure();
+    }
+
+    private void onLoop(Runnable action) {
+        if (channel.eventLoop().inEventLoop()) {
+            action.run();
+        } else {
+            channel.eventLoop().execute(action);
+        }
     }
 
     private void fail(String reason) {
@@ -153,7 +198,8 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (channel.isWritable()) {
-            machine.run(stream::ready);
+            // In a later task, because a write of the stream itself may cause this event.
+            channel.eventLoop().execute(() -> machine.run(stream::ready));
         }
     }
 
@@ -203,6 +249,9 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     @Override
     public void send(ByteBuffer frame) {
         channel.writeAndFlush(channel.alloc().buffer(frame.remaining()).writeBytes(frame), channel.voidPromise());
+        if (!channel.isWritable()) {
+            channel.eventLoop().execute(this::measure);
+        }
     }
 
     @Override
@@ -212,7 +261,8 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
 
     @Override
     public void read(boolean goOn) {
-        channel.config().setAutoRead(goOn);
+        wanted = goOn;
+        onLoop(this::updateReading);
     }
 
     @Override

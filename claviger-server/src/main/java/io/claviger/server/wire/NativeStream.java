@@ -9,6 +9,8 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.history.History;
+import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.ClientFrame;
@@ -16,9 +18,10 @@ import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.Apply;
 import io.claviger.wire.Response;
-import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +47,9 @@ public final class NativeStream {
     /** How many commands may be pending. Above this, the server stops reading from the client. */
     private static final int MAX_UNANSWERED = 4_096;
 
+    /** The approximate memory of a decoded frame, and of each of its requests, without their texts. */
+    private static final int REQUEST_BYTES = 150;
+
     private final NativeSessions sessions;
     private final Outbound out;
     private final Outbox outbox = new Outbox();
@@ -66,9 +72,10 @@ public final class NativeStream {
     private boolean sessionEnded;
 
     /** The frames whose requests are not all submitted yet, and the position of the next request in the first frame. */
-    private final ArrayDeque<ClientFrame> frames = new ArrayDeque<>();
+    private final Queue<WaitingFrame> frames = new ConcurrentLinkedQueue<>();
 
     private int next;
+    private long framesBytes;
     private boolean asking;
     private boolean reading = true;
 
@@ -77,8 +84,14 @@ public final class NativeStream {
 
     private long answered;
 
-    /** Frames whose commands are all submitted, but not all answered. */
-    private final ArrayDeque<PendingFrame> pending = new ArrayDeque<>();
+    /** The memory of the unanswered commands. */
+    private long unansweredBytes;
+
+    /**
+     * Frames whose commands are all submitted, but not all answered. Both queues are linked, so that an idle connection
+     * does not keep the memory of a burst.
+     */
+    private final Queue<PendingFrame> pending = new ConcurrentLinkedQueue<>();
 
     /**
      * The numbers of three frames: the newest that arrived, the newest whose commands are answered, and the one that
@@ -109,6 +122,9 @@ public final class NativeStream {
      */
     private record PendingFrame(long number, long submitted) {}
 
+    /** A decoded frame with its approximate memory. */
+    private record WaitingFrame(ClientFrame frame, long bytes) {}
+
     /** Creates a stream for a new connection. */
     public NativeStream(NativeSessions sessions, Outbound out) {
         this.sessions = sessions;
@@ -127,14 +143,21 @@ public final class NativeStream {
             return;
         }
         try {
+            int length = in.remaining();
             ClientFrame frame = ClientFrame.read(in, session, attachment);
             checkNumber(frame.number());
             if (state == State.NEW) {
                 begin(frame);
             } else {
                 frame.requests().forEach(this::check);
-                frames.add(frame);
+                // A byte of UTF-8 may take two bytes in a string.
+                long bytes = 2L * length + REQUEST_BYTES * (frame.requests().size() + 1L);
+                frames.add(new WaitingFrame(frame, bytes));
+                framesBytes += bytes;
                 advance();
+                if (!frames.isEmpty()) {
+                    reportMemory();
+                }
             }
         } catch (CorruptDataException invalid) {
             finish(true, "the client sent what the protocol does not allow: " + invalid.getMessage());
@@ -209,7 +232,7 @@ public final class NativeStream {
         }
         if (opening instanceof Request.Administer administer) {
             administers = true;
-            administrator = administer.label();
+            administrator = History.cut(administer.label());
         }
         // Read nothing more until the password is checked. Otherwise clients without the password could fill the
         // memory.
@@ -326,17 +349,21 @@ public final class NativeStream {
     /** Submits requests until one of them has to wait. */
     private void advance() {
         while (state == State.OPEN && !asking && !frames.isEmpty()) {
-            ClientFrame frame = frames.getFirst();
+            ClientFrame frame = frames.element().frame();
             if (next == frame.requests().size()) {
-                frames.removeFirst();
+                framesBytes -= frames.remove().bytes();
                 next = 0;
                 frameSubmitted(frame);
                 continue;
             }
             Request request = frame.requests().get(next);
             if (request instanceof Apply apply) {
+                int bytes = CommandBytes.of(apply.command());
+                if (mustWait(apply.command(), bytes)) {
+                    break;
+                }
                 next++;
-                submit(apply, frame.number());
+                submit(apply, bytes, frame.number());
             } else if (request instanceof Request.ReportExit report) {
                 next++;
                 sessions.status().history().commandEnded(report.key(), report.exitStatus());
@@ -356,7 +383,26 @@ public final class NativeStream {
         }
     }
 
-    private void submit(Apply apply, long frame) {
+    /**
+     * Returns whether a command has to wait for the replies to earlier ones. If there is no memory to keep its reply,
+     * only the client can help. Its acknowledgements are behind this command, so the connection ends. On the next one,
+     * the client repeats the command and acknowledges the earlier replies (S8).
+     */
+    private boolean mustWait(Command command, int bytes) {
+        if (submitted > answered) {
+            return unansweredBytes + bytes > sessions.sequencer().allowanceBytes()
+                    || !sessions.sequencer().hasRoomForReply(command);
+        }
+        if (sessions.sequencer().hasRoomForReply(command)) {
+            return false;
+        }
+        finish(false, "the memory for unacknowledged answers is full. Reconnect, and acknowledge the answers");
+        return true;
+    }
+
+    private void submit(Apply apply, int bytes, long frame) {
+        // The callback must not keep the command, which the sequencer may reject and forget.
+        long sequence = apply.sequence();
         if (apply.command() instanceof Command.Revoke revoke) {
             sessions.status().history().unlocking(revoke.name(), administrator);
         }
@@ -365,17 +411,19 @@ public final class NativeStream {
                 sessions.sequencer().submit(apply.command()).toCompletableFuture();
         if (stage.isDone() && !stage.isCompletedExceptionally()) {
             answered++;
-            answer(apply, frame, stage.join());
+            answer(sequence, frame, stage.join());
             return;
         }
+        unansweredBytes += bytes;
         Sequencer.pass(
                 stage,
                 reply -> {
                     answered++;
+                    unansweredBytes -= bytes;
                     if (state == State.OPEN) {
-                        answer(apply, frame, reply);
-                        while (!pending.isEmpty() && pending.getFirst().submitted() <= answered) {
-                            frameAnswered(pending.removeFirst().number());
+                        answer(sequence, frame, reply);
+                        while (!pending.isEmpty() && pending.element().submitted() <= answered) {
+                            frameAnswered(pending.remove().number());
                         }
                         advance();
                         flushLater();
@@ -384,7 +432,7 @@ public final class NativeStream {
                 this::failed);
     }
 
-    private void answer(Apply apply, long frame, Event.Reply reply) {
+    private void answer(long sequence, long frame, Event.Reply reply) {
         sessionEnded |= reply instanceof Event.SessionEnded;
         if (reply instanceof Event.Revoked revoked) {
             log.atInfo()
@@ -395,7 +443,7 @@ public final class NativeStream {
         add(
                 reply instanceof Event.SessionRenewed
                         ? new Response.HeartbeatApplied(frame)
-                        : new Response.Told(apply.sequence(), reply));
+                        : new Response.Told(sequence, reply));
     }
 
     private void frameSubmitted(ClientFrame frame) {
@@ -455,7 +503,7 @@ public final class NativeStream {
         outbox.add(applied, response);
         if (outbox.hasFullFrame()) {
             outbox.sendReady(out);
-            out.unsent(outbox.size());
+            reportMemory();
         }
         if (outbox.isOverfull()) {
             outbox.clear();
@@ -484,10 +532,14 @@ public final class NativeStream {
             return;
         }
         outbox.sendReady(out);
-        out.unsent(outbox.size());
+        reportMemory();
         if (sessionEnded && frames.isEmpty() && submitted == answered) {
             finish(false, "the session has ended");
         }
+    }
+
+    private void reportMemory() {
+        out.unsent(outbox.size() + framesBytes);
     }
 
     private void failed(Throwable failure) {
@@ -514,6 +566,8 @@ public final class NativeStream {
 
     private void letGo() {
         frames.clear();
+        framesBytes = 0;
+        pending.clear();
         sessions.closed(this);
         if (attached && connectionBound && !sessionEnded) {
             endSession();

@@ -17,7 +17,8 @@ public interface Outbound {
     /** Sends a frame, including its length. The buffer is valid only during this call. */
     void send(ByteBuffer frame);
 
-    /** Reports how many bytes are waiting because the client does not read. */
+    /** Reports how many bytes are waiting: answers that the client does not read, and requests that are not submitted yet.
+     * May call {@link NativeStream#gone()}. */
     default void unsent(long bytes) {}
 
     /** Stops or continues to read from the client. */

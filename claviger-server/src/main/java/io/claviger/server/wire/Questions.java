@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
-import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
 
 /**
  * Answers questions about the state of the engine. A page ends early if its content is long.
@@ -36,6 +36,10 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
 
     /** The approximate limit of all records in an answer, in bytes. */
     private static final int RECORDS_BYTES = 1024 * 1024;
+
+    /** The limit of the holders of one name in an answer, in bytes: a 32nd of the heap, and less than a frame. */
+    private static final long HOLDERS_BYTES = Math.min(
+            Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4, Runtime.getRuntime().maxMemory() / 32);
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
@@ -111,13 +115,16 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
                 .filter(session -> Long.compareUnsigned(session.id(), list.after()) > 0)
                 .sorted(Comparator.comparing(SessionView::id, Long::compareUnsigned))
                 .toList();
-        List<SessionView> page = found.subList(0, Math.min(list.limit(), found.size()));
+        List<SessionView> page =
+                fitting(found.subList(0, Math.min(list.limit(), found.size())), session -> length(session.label()));
         return new Response.Sessions(list.sequence(), page, page.size() < found.size());
     }
 
     private Response history(Request.ReadHistory read) {
         List<HistoryEvent> found = server.history().newest(read.name(), read.before(), read.limit() + 1);
-        List<HistoryEvent> page = found.subList(0, Math.min(read.limit(), found.size()));
+        List<HistoryEvent> page = fitting(
+                found.subList(0, Math.min(read.limit(), found.size())),
+                event -> length(event.lock(), event.client(), event.detail()));
         return new Response.History(read.sequence(), page, page.size() < found.size());
     }
 
@@ -143,12 +150,16 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
     }
 
     /** Returns the first elements up to the limit of an answer, but at least one. */
-    private static <T> List<T> fitting(List<T> all, ToIntFunction<T> length) {
+    private static <T> List<T> fitting(List<T> all, ToLongFunction<T> length) {
+        return fitting(all, length, ANSWER_BYTES);
+    }
+
+    private static <T> List<T> fitting(List<T> all, ToLongFunction<T> length, long mostBytes) {
         List<T> page = new ArrayList<>();
         long bytes = 0;
         for (T each : all) {
-            bytes += length.applyAsInt(each);
-            if (bytes > ANSWER_BYTES && !page.isEmpty()) {
+            bytes += length.applyAsLong(each);
+            if (bytes > mostBytes && !page.isEmpty()) {
                 break;
             }
             page.add(each);
@@ -156,30 +167,39 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
         return page;
     }
 
-    /** Returns an upper bound of a claim's length in bytes. */
-    private static int length(ClaimView claim) {
+    /** Returns an upper bound of the length of an element with these texts, in bytes. */
+    private static long length(String... texts) {
         int numbers = 80;
         int bytesPerCharacter = 3;
-        return numbers
-                + bytesPerCharacter * (claim.label().length() + claim.actor().length());
+        long bytes = numbers;
+        for (String text : texts) {
+            bytes += (long) bytesPerCharacter * text.length();
+        }
+        return bytes;
     }
 
-    private static int length(LockView lock) {
-        int claims = lock.holders().stream().mapToInt(Questions::length).sum()
-                + lock.waiters().stream().mapToInt(Questions::length).sum();
-        return Protocol.LENGTH_BYTES + lock.name().length() + claims;
+    private static long length(ClaimView claim) {
+        return length(claim.label(), claim.actor());
+    }
+
+    private static long length(LockView lock) {
+        return length(lock.name())
+                + lock.holders().stream().mapToLong(Questions::length).sum()
+                + lock.waiters().stream().mapToLong(Questions::length).sum();
     }
 
     private LockView shown(LockView lock) {
-        return showsKeys
-                ? lock
-                : new LockView(
-                        lock.name(),
-                        lock.capacity(),
-                        lock.available(),
-                        lock.holders().stream().map(Questions::withoutKey).toList(),
-                        lock.waiters().stream().map(Questions::withoutKey).toList(),
-                        lock.waiting());
+        return new LockView(
+                lock.name(),
+                lock.capacity(),
+                lock.available(),
+                shown(fitting(lock.holders(), Questions::length, HOLDERS_BYTES)),
+                shown(lock.waiters()),
+                lock.waiting());
+    }
+
+    private List<ClaimView> shown(List<ClaimView> claims) {
+        return showsKeys ? claims : claims.stream().map(Questions::withoutKey).toList();
     }
 
     private static ClaimView withoutKey(ClaimView claim) {

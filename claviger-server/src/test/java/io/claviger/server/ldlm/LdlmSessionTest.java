@@ -9,6 +9,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
+import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -99,5 +100,36 @@ class LdlmSessionTest {
         machine.full = false;
         session.tryLock(request, new Told());
         assertThat(told).containsExactly("unavailable: there are 1000000 sessions, the most allowed", "locked");
+    }
+
+    @Test
+    void commandsOfCancelledCallsCount_untilTheDiskHasTakenThem() {
+        machine.full = false;
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        Sequencer slow = new ForwardingSequencer(machine) {
+            @Override
+            public CompletionStage<Event.Reply> submit(Command command) {
+                CompletionStage<Event.Reply> reply = super.submit(command);
+                return command instanceof Command.Acquire ? disk.thenCompose(written -> reply) : reply;
+            }
+        };
+        // A stall of the test must not count as an unknown outcome, which would end the session.
+        LdlmConfig keeping = LdlmConfig.DEFAULT.withKeepOnDisconnect(true);
+        LdlmSession session = new LdlmSessions(
+                        slow,
+                        new MachineLoop(ImmediateEventExecutor.INSTANCE),
+                        ids::incrementAndGet,
+                        () -> new OwnerKey(7, ids.incrementAndGet()),
+                        keeping)
+                .newSession("test", "", () -> {});
+        TryLockRequest large =
+                TryLockRequest.newBuilder().setName("n".repeat(600_000)).build();
+        session.tryLock(large, new Told()).cancelled();
+        TryLockRequest small = TryLockRequest.newBuilder().setName("a").build();
+        session.tryLock(small, new Told());
+        assertThat(told).last().asString().contains("wait for the disk; nothing was done");
+        disk.complete(null);
+        session.tryLock(small, new Told());
+        assertThat(told).endsWith("locked");
     }
 }

@@ -25,6 +25,8 @@ final class FakeClient implements Outbound {
     boolean ready = true;
     boolean reading = true;
     boolean ended;
+    long acknowledged;
+    long unsent;
 
     private final Runnable turn;
 
@@ -52,6 +54,11 @@ final class FakeClient implements Outbound {
         byte[] body = new byte[frame.remaining() - Protocol.LENGTH_BYTES];
         frame.position(frame.position() + Protocol.LENGTH_BYTES).get(body);
         frames.add(ServerFrame.read(new ByteReader(body), 0));
+    }
+
+    @Override
+    public void unsent(long bytes) {
+        unsent = bytes;
     }
 
     @Override
@@ -84,7 +91,7 @@ final class FakeClient implements Outbound {
     /** Sends a frame without ending the turn. */
     void frameInTurn(long number, Request... requests) {
         ByteWriter out = new ByteWriter();
-        int begin = ClientFrame.begin(number, 0, out);
+        int begin = ClientFrame.begin(number, acknowledged, out);
         for (Request request : requests) {
             ClientFrame.write(request, out);
         }

@@ -1,0 +1,56 @@
+package io.claviger.server.sequencer;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Guard;
+import io.claviger.engine.Limits;
+import java.util.Optional;
+
+/**
+ * Estimates the memory of a command between its front and its reply: the objects, and the copy in the log entry. The
+ * estimate also covers what the command adds to the engine, so commands under way overrun its limit by no more than this.
+ */
+public final class CommandBytes {
+    /** The memory of a command without texts, with the future and the callback of its reply. */
+    public static final int BASE = 300;
+
+    /** How much memory the unanswered commands of one connection may take: 2 MiB. */
+    public static final long MAX_PER_CONNECTION = 2L << 20;
+
+    private static final int PER_CHARACTER = 4;
+    private static final int ACTOR = 400;
+
+    private CommandBytes() {}
+
+    /** Returns the memory of a command. */
+    public static int of(Command command) {
+        if (command instanceof Command.Acquire acquire) {
+            return BASE + text(acquire.name()) + actor(acquire.actor()) + (acquire.minimumNanos() == 0 ? 0 : label());
+        } else if (command instanceof Command.PutRecord put) {
+            return BASE + text(put.key()) + 2 * put.value().length() + guard(put.guard());
+        } else if (command instanceof Command.DeleteRecord delete) {
+            return BASE + text(delete.key()) + guard(delete.guard());
+        } else if (command instanceof Command.OpenSession open) {
+            return 2 * BASE + text(open.label());
+        } else if (command instanceof Command.Adopt adopt) {
+            return BASE + actor(adopt.actor()) + label();
+        }
+        return command instanceof Command.Revoke revoke ? BASE + text(revoke.name()) : BASE;
+    }
+
+    private static int text(String text) {
+        return PER_CHARACTER * text.length();
+    }
+
+    private static int actor(String actor) {
+        return actor.isEmpty() ? 0 : ACTOR + text(actor);
+    }
+
+    /** Returns the most memory of the label, which a grant with a minimum time keeps. */
+    private static int label() {
+        return 2 * Limits.MAX_LABEL_LENGTH;
+    }
+
+    private static int guard(Optional<Guard> guard) {
+        return guard.isPresent() ? text(guard.get().name()) : 0;
+    }
+}

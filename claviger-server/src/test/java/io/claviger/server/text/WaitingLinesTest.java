@@ -1,0 +1,105 @@
+package io.claviger.server.text;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.server.ForwardingSequencer;
+import io.claviger.server.ServerConfig;
+import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.SessionIds;
+import io.claviger.server.sequencer.VolatileSequencer;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests a client in session mode that sends faster than the disk writes. */
+class WaitingLinesTest {
+    private final EmbeddedChannel channel = new EmbeddedChannel() {
+        @Override
+        protected SocketAddress remoteAddress0() {
+            return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+        }
+    };
+    private final VolatileSequencer sequencer = new VolatileSequencer(channel.eventLoop(), () -> 0);
+    private final ArrayDeque<Runnable> disk = new ArrayDeque<>();
+    private final Sequencer slow = new ForwardingSequencer(sequencer) {
+        @Override
+        public CompletionStage<Event.Reply> submit(Command command) {
+            return CompletableFuture.completedFuture(command).thenComposeAsync(sequencer::submit, disk::add);
+        }
+    };
+
+    @BeforeEach
+    void connect() {
+        channel.freezeTime();
+        TextFront front = new TextFront(
+                ServerConfig.builder().build(),
+                Guard.none(),
+                slow,
+                new SessionIds(),
+                () -> {},
+                null,
+                new MachineLoop(channel.eventLoop()));
+        channel.pipeline().addLast(new TextConnection(front, new LoopTools(), channel));
+        channel.pipeline().fireChannelActive();
+        send(".session\n");
+    }
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+        sequencer.close();
+    }
+
+    private void send(String lines) {
+        channel.writeInbound(Unpooled.copiedBuffer(lines, StandardCharsets.US_ASCII));
+    }
+
+    /** Lets the disk write everything, and returns the answers. */
+    private List<String> answers() {
+        while (!disk.isEmpty()) {
+            disk.remove().run();
+            channel.runPendingTasks();
+        }
+        StringBuilder text = new StringBuilder();
+        for (ByteBuf part = channel.readOutbound(); part != null; part = channel.readOutbound()) {
+            text.append(part.toString(StandardCharsets.US_ASCII));
+            part.release();
+        }
+        return text.toString().lines().skip(1).toList();
+    }
+
+    @Test
+    void longNamesStopTheReading_untilTheyAreAnswered() {
+        send(IntStream.range(0, 30)
+                .mapToObj(i -> "lock,id:" + i + ",name:" + i + "n".repeat(60_000) + "\n")
+                .collect(Collectors.joining()));
+        assertThat(disk).hasSizeBetween(2, 12);
+        assertThat(channel.config().isAutoRead()).isFalse();
+        assertThat(answers()).hasSize(30).allMatch(line -> line.startsWith("ok,"));
+        assertThat(channel.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void answersThatWaitBehindACommandStopTheReading() {
+        send("lock,id:1,name:a\n" + ".ping,id:2\n".repeat(20_000));
+        assertThat(channel.config().isAutoRead()).isFalse();
+        assertThat(answers()).hasSize(20_001).endsWith("pong,id:2");
+    }
+}
