@@ -55,7 +55,12 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
         }
     }
 
-    private RejectedException refusal(Rejection reason) {
+    private ClavigerException refusal(Rejection reason) {
+        if (reason == Rejection.UNKNOWN_SESSION) {
+            // The session may have applied an earlier copy, and its replies have ended with it.
+            return new IndeterminateException(
+                    "'" + key + "' was perhaps changed: the session ended before its response");
+        }
         if (reason == Rejection.NOT_HOLDING && guard.isPresent()) {
             return guard.get().refused(key);
         }

@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.engine.Rejection;
 import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
@@ -220,6 +221,9 @@ final class RemoteRequest implements ClaimHandle {
             }
         } else if (event instanceof Event.NotGranted) {
             giveUp(() -> outcome.complete(Optional.empty()));
+        } else if (event instanceof Event.Rejected rejected && rejected.reason() == Rejection.UNKNOWN_SESSION) {
+            // The notification of the session's end follows. Then the request is sent again in the next session.
+            return;
         } else if (event instanceof Event.Rejected || event instanceof Event.Deadlock) {
             fail(Refusals.of(request, (Event.Reply) event));
         } else {

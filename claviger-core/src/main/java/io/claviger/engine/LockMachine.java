@@ -149,6 +149,16 @@ public final class LockMachine {
         return new MemoryAdmission(state).hasRoomForReply(command);
     }
 
+    /** Returns what identifies a command for {@link #replyTo}. */
+    public Retry asRetry(Command command) {
+        return Retry.of(state, command);
+    }
+
+    /** Returns the reply to a command that is not applied; empty if no copy of it has taken effect. Changes nothing. */
+    public Optional<Event.Reply> replyTo(Retry retry) {
+        return Optional.ofNullable(retry.reply(state));
+    }
+
     /** Returns whether a session is live. */
     public boolean hasSession(long session) {
         return state.sessions.find(session) != null;

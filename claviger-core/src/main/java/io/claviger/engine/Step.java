@@ -459,7 +459,7 @@ final class Step {
                         session.label);
     }
 
-    private static boolean isSameRequest(Claim claim, SessionState session, Acquire command) {
+    static boolean isSameRequest(Claim claim, SessionState session, Acquire command) {
         return claim.session == session
                 && claim.lock.name.equals(command.name())
                 && claim.lock.capacity == command.capacity()

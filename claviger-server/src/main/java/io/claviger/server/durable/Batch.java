@@ -2,6 +2,7 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
+import io.claviger.engine.Retry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,16 +17,15 @@ final class Batch {
     private static final int FULL_BYTES = 256 * 1024;
 
     /**
-     * A command with the future of its reply. A rejected command is neither written nor kept, and its reply is already
-     * known.
+     * A command with the future of its reply. A rejected command is neither written nor kept.
      *
      * @param bytes the memory of this item
      */
     record Item(
-            @Nullable Command command,
-            Event.@Nullable Reply refusal,
-            CompletableFuture<Event.Reply> reply,
-            int bytes) {}
+            @Nullable Command command, @Nullable Refusal refusal, CompletableFuture<Event.Reply> reply, int bytes) {}
+
+    /** The rejection of a command. It holds only if no copy of the command has taken effect when its turn comes. */
+    record Refusal(Event.Rejected rejection, Retry retry) {}
 
     private final List<Item> items = new ArrayList<>();
     private final List<byte[]> written = new ArrayList<>();

@@ -1,5 +1,7 @@
 package io.claviger.server.durable;
 
+import java.util.Objects;
+import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.EngineObserver;
@@ -46,6 +48,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Rejections.</b> If the disk is full, or too many commands wait for it, commands that store something new are
  * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases and ends of sessions are always accepted.
+ * A retry of a command that has taken effect gets its reply from the state instead (S8, K4).
  * {@link WaitingCommands} limits the memory of what waits.
  */
 public final class ReplicatedSequencer implements Sequencer {
@@ -247,7 +250,8 @@ public final class ReplicatedSequencer implements Sequencer {
         long session = command instanceof Command.OpenSession open
                 ? open.session()
                 : command.origin().session();
-        Batch.Item item = new Batch.Item(null, new Event.Rejected(session, reason), reply, CommandBytes.BASE);
+        Batch.Refusal refusal = new Batch.Refusal(new Event.Rejected(session, reason), machine.asRetry(command));
+Batch.Item item = new Batch.Item(null, refusal, reply, CommandBytes.BASE);
         waiting.add(item);
         next.refuse(item);
         scheduleFlush();
@@ -326,7 +330,7 @@ public final class ReplicatedSequencer implements Sequencer {
             waiting.remove(item);
             Command command = item.command();
             if (command == null) {
-                item.reply().complete(item.refusal());
+                answerRefusal(item);
                 continue;
             }
             List<Event> events = apply(nowNanos, command);
@@ -357,12 +361,17 @@ public final class ReplicatedSequencer implements Sequencer {
         }
     }
 
+    private void answerRefusal(Batch.Item item) {
+        Batch.Refusal refusal = Objects.requireNonNull(item.refusal());
+        item.reply().complete(machine.replyTo(refusal.retry()).orElse(refusal.rejection()));
+    }
+
     private void answerRefusals() {
         for (Batch oldest = underWay.peek(); oldest != null && !oldest.isLogged(); oldest = underWay.peek()) {
             underWay.remove();
             for (Batch.Item item : oldest.items()) {
                 waiting.remove(item);
-                item.reply().complete(item.refusal());
+                answerRefusal(item);
             }
         }
     }
