@@ -155,7 +155,8 @@ public interface Lease extends AutoCloseable {
      * @param adoptable the time in which the grant can be adopted, from {@link LockOptions#MIN_LEASE} to
      *     {@link LockOptions#MAX_LEASE}
      * @return the text, which is a secret: any process that knows it can take over the lock
-     * @throws LeaseLostException if the lease was lost before; nothing was handed off
+     * @throws LeaseLostException if the lease was lost before, or was released because the server is full; nothing was
+     *     handed off
      * @throws IllegalStateException if the lease was released before; nothing was handed off
      * @throws IndeterminateException if no response came; the grant may be parked. This object no longer holds it, and it
      *     ends by itself

@@ -12,6 +12,12 @@ public final class LeaseLostException extends ClavigerException {
         this.reason = reason;
     }
 
+    /** Creates the exception with a detail that explains the loss. */
+    public LeaseLostException(String name, LossReason reason, String detail) {
+        super("the lease on '" + name + "' is lost: " + reason + ": " + detail);
+        this.reason = reason;
+    }
+
     /** Returns why the lease was lost. */
     public LossReason reason() {
         return reason;

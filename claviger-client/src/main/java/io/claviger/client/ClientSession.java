@@ -8,7 +8,6 @@ import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.wire.Request;
@@ -422,7 +421,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
         }
         if (open) {
-            reconnection.refusedForGood("the server refused to open a session: " + Refusals.describe(reason));
+            reconnection.refused(reason);
         } else {
             over(LossReason.SESSION_LOST);
         }
@@ -497,8 +496,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
         forgetAndTell(reason);
         if (last == null) {
-            listener.unreachable(new PendingRequest.Failure(
-                    Cause.UNREACHABLE, true, "no server could be reached: " + reconnection.trouble()));
+            listener.unreachable(new PendingRequest.Failure(Cause.UNREACHABLE, true, reconnection.trouble()));
         }
         reconnection.again();
     }
@@ -535,7 +533,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
                     request -> request.asked.elapsedNanos(time) >= limitNanos,
                     request -> id != 0 && request.givesBack());
         }
-        fail(stale, Cause.UNREACHABLE, "no server could be reached: " + trouble);
+        fail(stale, Cause.UNREACHABLE, trouble);
     }
 
     @Override

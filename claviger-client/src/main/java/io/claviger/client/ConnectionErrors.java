@@ -10,6 +10,7 @@ import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.UnresolvedAddressException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLException;
@@ -24,6 +25,9 @@ final class ConnectionErrors {
 
     /** The size of an HTTP/2 frame header. In a server's first frame, the last five bytes of the header are zero. */
     private static final int HTTP2_HEAD_BYTES = 9;
+
+    /** The start of a server's response at its connection limit. It is sent before the server knows the client's protocol. */
+    private static final byte[] TOO_MANY = "err,too many connections".getBytes(StandardCharsets.US_ASCII);
 
     private ConnectionErrors() {}
 
@@ -95,7 +99,8 @@ final class ConnectionErrors {
      * @param rest the bytes after the last frame
      */
     static Ending closedByServer(ServerAddress server, boolean spoke, ByteBuffer rest) {
-        if (spoke) {
+        // A frame is shorter than 16 MiB at the start of a connection, so its first byte is zero.
+        if (spoke || (rest.position() > 0 && rest.get(0) == 0)) {
             return new Ending(false, server + " closed the connection");
         }
         return rest.position() > 0
@@ -104,7 +109,8 @@ final class ConnectionErrors {
                         false,
                         server
                                 + " closed the connection. If it speaks TLS, connect with tls=on, or with --tls or"
-                                + " --tls-ca FILE on the command line. If it is in a cluster, there may be no leader now");
+                                + " --tls-ca FILE on the command line. If it is in a cluster, there may be no leader now."
+                                + " It may also have too many connections");
     }
 
     /** Returns whether a server's first bytes are those of gRPC. They could be mistaken for a Claviger frame. */
@@ -123,6 +129,12 @@ final class ConnectionErrors {
 
     /** Describes a server whose first bytes belong to another protocol. */
     static Ending foreign(ServerAddress server, ByteBuffer first) {
+        int compared = Math.min(first.remaining(), TOO_MANY.length);
+        if (first.slice(first.position(), compared).equals(ByteBuffer.wrap(TOO_MANY, 0, compared))) {
+            return Ending.ofFullServer(
+                    server
+                            + " has too many connections, in all or from this host. Close some, or raise its limit of open files");
+        }
         return new Ending(
                 true,
                 isForeign(first)

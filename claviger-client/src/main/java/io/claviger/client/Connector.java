@@ -67,8 +67,23 @@ interface Connector extends AutoCloseable {
      * @param refused whether another attempt is useless: wrong password, wrong certificate, another protocol
      * @param message one line that names the server and the problem
      * @param reason the problem, for code that decides by it
+     * @param full whether the server answered, but has no room for this client now
      */
-    record Ending(boolean refused, String message, ConnectFailure reason) {
+    record Ending(boolean refused, String message, ConnectFailure reason, boolean full) {
+        Ending(boolean refused, String message, ConnectFailure reason) {
+            this(refused, message, reason, false);
+        }
+
+        /** Returns the ending of a connection to a server that has no room now. A later attempt may succeed. */
+        static Ending ofFullServer(String message) {
+            return new Ending(false, message, ConnectFailure.OTHER, true);
+        }
+
+        /** Returns why a request could not be sent. */
+        String trouble() {
+            return full ? message : "no server could be reached: " + message;
+        }
+
         Ending(boolean refused, String message) {
             this(refused, message, ConnectFailure.OTHER);
         }
@@ -80,7 +95,7 @@ interface Connector extends AutoCloseable {
 
         /** Returns the exception for a caller whose connect timeout has passed, if this was the last attempt. */
         UnavailableException toTimeout() {
-            return reason.attachTo(new UnavailableException("no server could be reached: " + message));
+            return reason.attachTo(new UnavailableException(trouble()));
         }
     }
 }

@@ -5,6 +5,8 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
 import io.claviger.client.PendingRequest.Cause;
+import io.claviger.engine.Rejection;
+import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.util.List;
@@ -19,11 +21,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first session must open within the connect timeout. After that, the client reconnects for as long as it lives. A client that
  * connects on first use has no such timeout. If a server refuses this client, the attempts end as soon as there is no valid session left to
- * save.
+ * save. A full disk, full memory or the connection limit never ends them (L9).
  */
 final class Reconnection {
     private static final long FIRST_DELAY_NANOS = 10_000_000L;
     private static final long MAX_DELAY_NANOS = 1_000_000_000L;
+    private static final Ending NO_RESPONSE = new Ending(false, "no response yet");
 
     /** The session that needs a connection. Only {@link #hasStream} is called under the monitor of the reconnection. */
     interface Target {
@@ -38,7 +41,7 @@ final class Reconnection {
         /** Returns whether a session is open, and its validity has not ended. */
         boolean isAlive();
 
-        /** Closes a connection that does not answer. The session continues. */
+        /** Closes a connection that is of no use. The session continues. */
         void dropStream(Ending why);
 
         /** Fails the requests that have waited too long to be sent. */
@@ -67,7 +70,7 @@ final class Reconnection {
     private boolean stopped;
 
     /** Why the latest attempt failed. Never a refusal, because it may stand for a later attempt that got no response. */
-    private Ending trouble = new Ending(false, "no response yet");
+    private Ending trouble = NO_RESPONSE;
 
     Reconnection(ClientSettings settings, TimeSource time, Executor loop, Target target) {
         this.target = target;
@@ -91,13 +94,14 @@ final class Reconnection {
 
     /** Returns the latest reason why no connection was possible, in one line. */
     synchronized String trouble() {
-        return trouble.message();
+        return trouble.trouble();
     }
 
     /** Notes that a session was opened or continued. */
     void succeeded() {
         synchronized (this) {
             failures = 0;
+            trouble = NO_RESPONSE;
             cancelTimer();
         }
         opened.complete(null);
@@ -108,7 +112,7 @@ final class Reconnection {
         long delay;
         boolean first = !opened.isDone();
         synchronized (this) {
-            trouble = new Ending(false, ending.message(), ending.reason());
+            trouble = new Ending(false, ending.message(), ending.reason(), ending.full());
             cancelTimer();
             failures++;
             delay = failures % servers.size() != 0 ? 0 : delayNanos(failures / servers.size() - 1);
@@ -118,7 +122,7 @@ final class Reconnection {
         } else if (first && leftNanos() <= delay) {
             giveUp(ending.toTimeout());
         } else {
-            target.failStale(timeoutNanos, ending.message());
+            target.failStale(timeoutNanos, ending.trouble());
             setTimer(this::attempt, delay);
         }
     }
@@ -128,8 +132,17 @@ final class Reconnection {
         setTimer(this::attempt, 0);
     }
 
-    void refusedForGood(String message) {
-        giveUp(new RejectedException(message));
+    /** Handles the refusal of a new session. A server that is full is asked again, unless {@link #open} still waits. */
+    void refused(Rejection reason) {
+        String message = "the server refused to open a session: " + Refusals.describe(reason);
+        boolean passes = reason == Rejection.NO_STORAGE
+                || reason == Rejection.NO_MEMORY
+                || reason == Rejection.TOO_MANY_SESSIONS;
+        if (passes && opened.isDone()) {
+            target.dropStream(Ending.ofFullServer(message));
+        } else {
+            giveUp(new RejectedException(message));
+        }
     }
 
     synchronized void stop() {

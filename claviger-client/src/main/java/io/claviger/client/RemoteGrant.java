@@ -8,10 +8,12 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Rejection;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.BackendLease;
 import io.claviger.spi.Grant;
 import io.claviger.spi.HandOffText;
+import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.Validity;
 import java.time.Duration;
@@ -142,6 +144,12 @@ final class RemoteGrant implements Grant, ClaimHandle {
             // If an administrator has revoked the grant, this release confirms that the holder stopped. If the grant
             // has ended, it does nothing.
             releaseUnasked();
+            if (event instanceof Event.Rejected rejected && rejected.reason() != Rejection.UNKNOWN_SESSION) {
+                throw new LeaseLostException(
+                        request.name(),
+                        LossReason.RELEASED,
+                        "the hand-off was refused: " + Refusals.describe(rejected.reason()));
+            }
             return Optional.empty();
         });
     }
@@ -188,7 +196,11 @@ final class RemoteGrant implements Grant, ClaimHandle {
         outbox.submit(command, new PendingRequest.CommandAnswer() {
             @Override
             public void answered(Event event, SendTime sent) {
-                done.complete(result.apply(event, sent));
+                try {
+                    done.complete(result.apply(event, sent));
+                } catch (LeaseLostException lost) {
+                    done.completeExceptionally(lost);
+                }
             }
 
             @Override

@@ -1,6 +1,5 @@
 package io.claviger.client;
 
-import io.claviger.engine.Rejection;
 import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
@@ -12,6 +11,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Rejection;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
@@ -340,7 +340,7 @@ final class RemoteRequest implements ClaimHandle {
         }
         // With a connection, even an unsent request stays queued: only the server can say that the lock is taken.
         if ((request.isTry() || !outbox.isReady()) && takeBack()) {
-            failUnsent("no server could be reached: " + outbox.trouble());
+            failUnsent(outbox.trouble());
             return;
         }
         setTimer(this::withdrawalOverdue, WITHDRAWAL_NANOS);
@@ -394,7 +394,7 @@ final class RemoteRequest implements ClaimHandle {
     private void adoptionOverdue() {
         String what = "the handed-off lease on '" + request.name() + "' was ";
         if (takeBack()) {
-            fail(new UnavailableException(what + "not adopted: no server could be reached: " + outbox.trouble()));
+            fail(new UnavailableException(what + "not adopted: " + outbox.trouble()));
         } else if (isWaiting()) {
             fail(new IndeterminateException(
                     what + "perhaps adopted: the server did not answer. It is released as soon as it does"));
