@@ -1,5 +1,6 @@
 package io.claviger.engine;
 
+import java.util.OptionalLong;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -208,6 +209,12 @@ public final class LockMachine {
     public Optional<String> nameHeldBy(OwnerKey key) {
         Claim claim = state.claims.find(key);
         return claim != null && claim.holds() ? Optional.of(claim.lock.name) : Optional.empty();
+    }
+
+    /** Returns the session of a key's grant if the grant outlives its connection; empty otherwise. */
+    public OptionalLong keptSessionOf(OwnerKey key) {
+        Claim claim = state.claims.find(key);
+        return claim != null && claim.holds() && claim.session.kind == SessionKind.KEPT ? OptionalLong.of(claim.session.id) : OptionalLong.empty();
     }
 
     /** Returns whether a key holds permits with a lease. */

@@ -48,8 +48,8 @@ record MemoryAdmission(MachineState state) {
         if (command instanceof Command.PutRecord put && senderOfNew(command) != null) {
             RecordState present = state.records.find(put.key());
             long needed = new RecordState(put.key(), put.value(), 0, 0).size() - (present == null ? 0 : present.size());
-            // The engine gives its own reason if its count is over the limit.
-            return needed <= 0 || needed <= freeBytes() || !state.hasRoomFor(needed);
+            // The engine gives its own reason if the records are over their own limit.
+            return needed <= 0 || needed <= freeBytes() || state.records.bytes() + needed > state.maxRecordBytes;
         }
         return true;
     }

@@ -2,7 +2,6 @@ package io.claviger.server.ldlm;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.Origin;
@@ -21,9 +20,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,9 @@ public final class LdlmSession {
     private State state = State.NEW;
     private Origin origin = Origin.unnumbered(0);
     private long newestToken;
+
+    /** Why the engine refused to open this session; null if it has not, or has opened it since. */
+    private Event.@Nullable Rejected notOpened;
 
     /** The memory of the commands that the sequencer has not answered. */
     private long unansweredBytes;
@@ -127,7 +131,7 @@ public final class LdlmSession {
             } else if (match == Match.OTHER_KEY) {
                 reply.answer(LdlmAnswers.notUnlocked(name, LdlmAnswers.INVALID_KEY));
             } else {
-                submit(new Command.Release(origin, key), reply, answer -> {
+                submitForGrant(key, sender -> new Command.Release(sender, key), reply, answer -> {
                     if (answer instanceof Event.Released) {
                         reply.answer(LdlmAnswers.unlocked(name));
                     } else if (answer instanceof Event.NotHeld) {
@@ -170,7 +174,7 @@ public final class LdlmSession {
                 reply.answer(LdlmAnswers.notLocked(name, LdlmAnswers.NOT_RENEWED));
                 return;
             }
-            submit(new Command.Renew(origin, key, leaseNanos), reply, answer -> {
+            submitForGrant(key, sender -> new Command.Renew(sender, key, leaseNanos), reply, answer -> {
                 if (answer instanceof Event.Renewed renewed) {
                     reply.answer(LdlmAnswers.renewed(name, renewed));
                 } else {
@@ -217,7 +221,11 @@ public final class LdlmSession {
     }
 
     private Acquisition acquire(Acquire asked, LdlmReply<LockResponse> reply) {
-        boolean open = open(reply);
+        boolean open = admit(reply);
+        if (open && notOpened != null && state == State.NEW) {
+            reply.unavailable(LdlmAnswers.refusal(notOpened).getMessage());
+            open = false;
+        }
         Acquisition acquisition =
                 new Acquisition(all.sequencer(), all.loop(), waiting, id(), new Outcome(asked, reply));
         if (!open) {
@@ -275,7 +283,7 @@ public final class LdlmSession {
     }
 
     private void match(String name, String keyText, LdlmReply<?> reply, Matched then) {
-        if (!open(reply)) {
+        if (!admit(reply)) {
             return;
         }
         Optional<OwnerKey> key = parsed(keyText);
@@ -299,23 +307,19 @@ public final class LdlmSession {
     }
 
     /**
-     * Opens the session with its first request. Returns false, and answers the request, if the session has ended,
-     * has too many unanswered commands, or there are too many sessions.
+     * Opens the session with its first request. Returns false, and answers the request, if the session has ended or
+     * has too many unanswered commands.
      */
-    private boolean open(LdlmReply<?> reply) {
+    private boolean admit(LdlmReply<?> reply) {
         if (unansweredBytes > all.sequencer().allowanceBytes()) {
             reply.unavailable("too many requests of this client wait for the disk; nothing was done. Try again later");
             return false;
         }
         openIfNew();
-        if (state == State.OPEN) {
-            return true;
+        if (state == State.ENDED) {
+            reply.unavailable("the session has ended");
         }
-        reply.unavailable(
-                state == State.ENDED
-                        ? "the session has ended"
-                        : "there are " + Limits.MAX_SESSIONS + " sessions, the most allowed");
-        return false;
+        return state != State.ENDED;
     }
 
     private void openIfNew() {
@@ -331,6 +335,7 @@ public final class LdlmSession {
     }
 
     private void opened(long id, Event.Reply answer) {
+        notOpened = answer instanceof Event.Rejected rejected ? rejected : null;
         if (answer instanceof Event.SessionOpened) {
             log.started(id);
         } else if (state == State.OPEN) {
@@ -383,6 +388,28 @@ public final class LdlmSession {
                     },
                     closing -> {});
         }
+    }
+
+    /**
+     * Submits a renewal or a release. A full server opens no session, but the holder of a grant that outlived its
+     * connection has no other. Then the command is sent in the session of the grant.
+     */
+    private void submitForGrant(
+            OwnerKey key, Function<Origin, Command> command, LdlmReply<?> reply, Consumer<Event.Reply> then) {
+        submit(command.apply(origin), reply, answer -> {
+            Event.Rejected refusal = notOpened;
+            if (refusal == null || !(answer instanceof Event.Rejected)) {
+                then.accept(answer);
+                return;
+            }
+            Consumer<OptionalLong> asHolder = holder -> holder.ifPresentOrElse(
+                    id -> submit(command.apply(Origin.unnumbered(id)), reply, then), () -> then.accept(refusal));
+            all.loop()
+                    .await(
+                            all.sequencer().query(machine -> machine.keptSessionOf(key)),
+                            asHolder,
+                            failed -> then.accept(refusal));
+        });
     }
 
     private void submit(Command command, LdlmReply<?> reply, Consumer<Event.Reply> then) {
@@ -452,7 +479,9 @@ public final class LdlmSession {
 
         @Override
         public void refused(Event.Reply answer) {
-            Error error = answer instanceof Event.Granted ? LdlmAnswers.KEY_IN_USE : LdlmAnswers.refusal(answer);
+            Error error = answer instanceof Event.Granted
+                    ? LdlmAnswers.KEY_IN_USE
+                    : LdlmAnswers.refusal(notOpened == null ? answer : notOpened);
             reply.answer(LdlmAnswers.notLocked(asked.name(), error));
         }
 

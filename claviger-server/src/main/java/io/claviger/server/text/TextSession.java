@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The session of one connection. Passes the engine's replies and notices to the connection's event loop.
@@ -31,6 +32,12 @@ final class TextSession {
     /** Answers that wait for the replies to earlier commands, each with the number of these commands. */
     private final Queue<Deferred> deferred = new ConcurrentLinkedQueue<>();
 
+    private final Command.OpenSession opening;
+
+    /** Why the engine refused to open this session; null if it has not, or has opened it since. */
+    private Event.@Nullable Rejected notOpened;
+
+    private boolean mustOpen = true;
     private boolean ended;
     private long submitted;
     private long answered;
@@ -45,7 +52,9 @@ final class TextSession {
 
     private record Deferred(long after, int bytes, Runnable answer) {}
 
-    private TextSession(TextConnection connection, Consumer<Event.Notice> observer, long id) {
+    private TextSession(TextConnection connection, Consumer<Event.Notice> observer, Command.OpenSession opening) {
+        long id = opening.session();
+        this.opening = opening;
         this.connection = connection;
         this.sequencer = connection.front().sequencer();
         this.origin = Origin.unnumbered(id);
@@ -60,23 +69,34 @@ final class TextSession {
 
     static TextSession open(TextConnection connection, String label, Consumer<Event.Notice> observer) {
         long id = connection.front().nextSession();
-        TextSession session = new TextSession(connection, observer, id);
+
         OwnerKey secret = connection.tools().keys().next();
         String address = Network.of(connection.peer());
-        session.submit(
-                new Command.OpenSession(id, SessionKind.CONNECTION, 0, secret, cut(label), address), reply -> {});
-        return session;
+        return new TextSession(
+                connection,
+                observer,
+                new Command.OpenSession(id, SessionKind.CONNECTION, 0, secret, cut(label), address));
     }
 
     Origin origin() {
         return origin;
     }
 
-    /** Submits a command, and passes the reply on unless the session has ended meanwhile. */
+    /**
+     * Submits a command, and passes the reply on unless the session has ended meanwhile. The first command opens the
+     * session. If the server is full, the reply names that cause, and the next command tries again.
+     */
     void submit(Command command, Consumer<Event.Reply> then) {
+        if (mustOpen && !ended) {
+            mustOpen = false;
+            pass(opening, reply -> {
+                notOpened = reply instanceof Event.Rejected rejected ? rejected : null;
+                mustOpen = notOpened != null;
+            });
+        }
         pass(command, reply -> {
             if (!ended) {
-                then.accept(reply);
+                then.accept(notOpened == null ? reply : notOpened);
             }
         });
     }
