@@ -13,7 +13,18 @@ tests:
       - {series: 'claviger_confirm_seconds_bucket{instance="lock-1", le="0.3"}', values: "0x40"}
       - {series: 'claviger_confirm_seconds_bucket{instance="lock-1", le="1.0"}', values: "0+60x40"}
       - {series: 'claviger_confirm_seconds_bucket{instance="lock-1", le="+Inf"}', values: "0+60x40"}
+      - {series: 'claviger_full{instance="lock-1", resource="disk"}', values: "0 0 1 1 0"}
+      - {series: 'claviger_full{instance="lock-1", resource="memory"}', values: "0 0 0 0 0"}
     alert_rule_test:
+      - {alertname: ClavigerFull, eval_time: 1m}
+      - alertname: ClavigerFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: lock-1, resource: disk}
+            exp_annotations:
+              summary: "lock-1 is full: disk"
+              description: New requests are refused. Holders can renew and release. `claviger status` names the remedy.
+      - {alertname: ClavigerFull, eval_time: 4m}
       - {alertname: ClavigerNodeDown, eval_time: 1m}
       - alertname: ClavigerNodeDown
         eval_time: 4m

@@ -19,6 +19,13 @@ groups:
           summary: A node of the cluster does not answer the others
           description: If more nodes fail, clients cannot take locks. `claviger cluster status` names the node.
 
+      - alert: ClavigerFull
+        expr: claviger_full > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is full: {{ $labels.resource }}"
+          description: New requests are refused. Holders can renew and release. `claviger status` names the remedy.
+
       - alert: ClavigerDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(claviger_confirm_seconds_bucket[5m]))) > 0.5
         for: 10m

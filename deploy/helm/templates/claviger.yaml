@@ -120,10 +120,11 @@ spec:
             {{- end }}
           # A server is ready when it can answer clients, by itself or through the leader. There is no liveness probe: a
           # server that cannot go on ends, and a restart does not help one that waits for the majority.
+          # /health/ready would take a full server out of the service, and its holders could neither renew nor release.
           readinessProbe:
             httpGet:
               scheme: HTTPS
-              path: /health/ready
+              path: /health/serving
               port: 3145
             periodSeconds: 5
             timeoutSeconds: 4

@@ -297,6 +297,14 @@ public final class RemoteAdmin implements AutoCloseable {
         return new HistoryPage(page.events(), page.more());
     }
 
+    /**
+     * Returns the resources for whose lack the server refuses new requests: {@code disk}, {@code memory} or {@code records}. Later versions
+     * may add others. The list is empty if the server has room, or is too old to tell.
+     */
+    public List<String> fullResources() {
+        return ((Response.Status) ask(Request.ReadStatus::new)).state().full();
+    }
+
     /** Returns the state of the server. */
     public ServerStatus status() {
         Response.ServerState state = ((Response.Status) ask(Request.ReadStatus::new)).state();

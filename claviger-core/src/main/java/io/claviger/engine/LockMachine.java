@@ -1,11 +1,11 @@
 package io.claviger.engine;
 
-import java.util.OptionalLong;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -160,6 +160,16 @@ public final class LockMachine {
         return Optional.ofNullable(retry.reply(state));
     }
 
+    /** Returns whether the memory for clients, or the share of an address, is used up. Takes O(addresses) time. */
+    public boolean isMemoryFull() {
+        return new MemoryAdmission(state).isFull();
+    }
+
+    /** Returns whether the records have reached one of their limits. */
+    public boolean areRecordsFull() {
+        return new MemoryAdmission(state).areRecordsFull();
+    }
+
     /** Returns whether a session is live. */
     public boolean hasSession(long session) {
         return state.sessions.find(session) != null;
@@ -214,7 +224,9 @@ public final class LockMachine {
     /** Returns the session of a key's grant if the grant outlives its connection; empty otherwise. */
     public OptionalLong keptSessionOf(OwnerKey key) {
         Claim claim = state.claims.find(key);
-        return claim != null && claim.holds() && claim.session.kind == SessionKind.KEPT ? OptionalLong.of(claim.session.id) : OptionalLong.empty();
+        return claim != null && claim.holds() && claim.session.kind == SessionKind.KEPT
+                ? OptionalLong.of(claim.session.id)
+                : OptionalLong.empty();
     }
 
     /** Returns whether a key holds permits with a lease. */

@@ -1,5 +1,6 @@
 package io.claviger.engine;
 
+import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -108,6 +109,10 @@ final class MachineState {
     AddressShare shareOf(String address) {
         AddressShare known = shares.get(address);
         return known == null ? new AddressShare(address) : known;
+    }
+
+    Collection<AddressShare> shares() {
+        return shares.values();
     }
 
     /** Returns the memory of a name in use. */

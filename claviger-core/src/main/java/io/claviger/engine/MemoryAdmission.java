@@ -28,6 +28,12 @@ record MemoryAdmission(MachineState state) {
     private static final int PART_OF_RESERVE = 16;
     private static final int PART_OF_FREE = 3;
 
+    /** A limit counts as reached a little early, because a refused request leaves as much free as it needed. */
+    private static final int PART_OF_MARGIN = 128;
+
+    private static final long MIN_MARGIN_BYTES = 1024;
+    private static final long MAX_MARGIN_BYTES = 256 * 1024;
+
     /** Returns whether the data that a command would store fits. A retry stores nothing. */
     boolean hasRoomFor(Command command) {
         if (command instanceof Command.OpenSession open) {
@@ -71,6 +77,24 @@ record MemoryAdmission(MachineState state) {
         return unacknowledged <= 1
                 || taken + session.replyBytes <= room
                 || (unacknowledged <= FEW_REPLIES && taken <= room + state.maxBytes / PART_OF_RESERVE);
+    }
+
+    /** Returns whether an address, or a new one, has so little room left that its requests are refused or soon will be. */
+    boolean isFull() {
+        long margin = margin(state.maxBytes);
+        return !fits(new AddressShare(""), margin)
+                || !fits(state.kept.share, margin)
+                || state.shares().stream().anyMatch(share -> !fits(share, margin));
+    }
+
+    /** Returns whether so little room is left for records that writes are refused or soon will be. */
+    boolean areRecordsFull() {
+        return state.records.size() >= Limits.MAX_RECORDS
+                || state.records.bytes() + 4 * margin(state.maxRecordBytes) >= state.maxRecordBytes;
+    }
+
+    private static long margin(long limit) {
+        return Math.max(MIN_MARGIN_BYTES, Math.min(limit / PART_OF_MARGIN, MAX_MARGIN_BYTES));
     }
 
     /** Returns the memory of the kept replies of a session. */

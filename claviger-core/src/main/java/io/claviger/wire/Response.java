@@ -92,6 +92,7 @@ public sealed interface Response {
      * @param durability how the locks are stored; {@code volatile} if they are lost in a crash
      * @param lastIndex the number of the newest command
      * @param lastToken the newest token
+     * @param full the {@linkplain Shortage#word() words} of the resources that are full; older servers send none
      */
     record ServerState(
             String version,
@@ -105,7 +106,8 @@ public sealed interface Response {
             int waiters,
             List<ListeningPort> ports,
             long heapUsed,
-            long heapMax) {}
+            long heapMax,
+            List<String> full) {}
 
     /**
      * The nodes of a cluster.

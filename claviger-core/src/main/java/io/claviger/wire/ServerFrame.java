@@ -200,6 +200,7 @@ public record ServerFrame(long applied, List<Response> responses) {
         });
         out.writeNumber(state.heapUsed());
         out.writeNumber(state.heapMax());
+        out.writeAll(state.full(), out::writeText);
     }
 
     /**
@@ -317,6 +318,7 @@ public record ServerFrame(long applied, List<Response> responses) {
                 in.readInt(),
                 in.readAll(() -> new ListeningPort(in.readText(), in.readText(), in.readInt())),
                 in.readNumber(),
-                in.readNumber());
+                in.readNumber(),
+                in.remaining() == 0 ? List.of() : in.readAll(in::readText));
     }
 }

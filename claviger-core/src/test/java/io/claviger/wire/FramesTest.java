@@ -96,7 +96,8 @@ class FramesTest {
                             7,
                             List.of(new ListeningPort("text", "h:1", 8)),
                             9,
-                            10)),
+                            10,
+                            List.of("disk"))),
             new Response.Nodes(8, List.of(new Response.Node("a", "h:1", "leads")), "no"),
             new Response.History(
                     8, List.of(new HistoryEvent(5, 6, HistoryEvent.Kind.FINISHED, "a", "me", 7, 8, 3, "why")), true));

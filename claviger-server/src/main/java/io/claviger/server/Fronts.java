@@ -78,7 +78,8 @@ final class Fronts implements Service {
         this.sequencer = confirms ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
-        this.status = new ServerStatus(Version.read(), durability(config), System.nanoTime(), open, history, cluster);
+        this.status = new ServerStatus(
+                Version.read(), durability(config), System.nanoTime(), open, history, cluster, sequencer::isDiskFull);
         this.natives = new NativeSessions(this.sequencer, sessions::next, new OwnerKeys()::next, machineLoop, status);
         this.ldlm = new LdlmSessions(this.sequencer, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }

@@ -78,7 +78,7 @@ final class AdminJson {
         return json;
     }
 
-    static JsonObject status(String server, ServerStatus status) {
+    static JsonObject status(String server, ServerStatus status, List<String> full) {
         JsonObject json = new JsonObject();
         json.addProperty("server", server);
         json.addProperty("version", status.version());
@@ -101,6 +101,9 @@ final class AdminJson {
         json.addProperty("last_token", status.lastToken());
         json.addProperty("heap_used_bytes", status.heapUsed());
         json.addProperty("heap_max_bytes", status.heapMax());
+        JsonArray resources = new JsonArray();
+        full.forEach(resources::add);
+        json.add("full", resources);
         return json;
     }
 

@@ -10,7 +10,9 @@ import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
+import io.claviger.wire.Shortage;
 import java.io.PrintWriter;
+import java.util.List;
 
 /** {@code claviger status}: shows the version, the fronts and the counters of a server. */
 @Command(
@@ -29,10 +31,12 @@ public final class StatusCommand extends AdminCommand {
     protected int run() {
         try (RemoteAdmin admin = open()) {
             ServerStatus status = admin.status();
+            List<String> full = admin.fullResources();
             if (format.json) {
-                Json.print(out(), AdminJson.status(admin.server().toString(), status));
+                Json.print(out(), AdminJson.status(admin.server().toString(), status, full));
             } else {
                 line("server", admin.server().toString());
+                full.forEach(resource -> line("problem", Shortage.messageOf(resource)));
                 print(status);
             }
             return 0;

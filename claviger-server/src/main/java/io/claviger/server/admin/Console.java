@@ -11,6 +11,7 @@ import io.claviger.server.admin.PrometheusPage.State;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.HistoryEvent;
+import io.claviger.wire.Shortage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -312,7 +313,9 @@ public final class Console {
      * @param threads writes the text
      */
     public CompletionStage<String> metrics(String contentType, Executor threads) {
-        return sequencer.query(State::of).thenApplyAsync(state -> prometheus().text(state, contentType), threads);
+        return sequencer
+                .query(State::of)
+                .thenCombineAsync(shortages(), (state, full) -> prometheus().text(state, full, contentType), threads);
     }
 
     private synchronized PrometheusPage prometheus() {
@@ -322,6 +325,11 @@ public final class Console {
             metrics = known;
         }
         return known;
+    }
+
+    /** Returns the resources that are full. Writes nothing, so it completes while the disk is full or slow. */
+    public CompletionStage<List<Shortage>> shortages() {
+        return sequencer.query(server::shortages);
     }
 
     /** Completes if the server can confirm a change now. */

@@ -3,6 +3,7 @@ package io.claviger.server.admin;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.metrics.LockMeters;
 import io.claviger.server.net.Front;
+import io.claviger.wire.Shortage;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -12,6 +13,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
@@ -22,6 +24,7 @@ import java.util.function.ToDoubleFunction;
 public final class PrometheusPage {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private volatile State state = new State(0, 0, 0, 0, 0);
+    private volatile List<Shortage> full = List.of();
 
     /** The gauges of the engine at one moment. */
     public record State(int locks, int holders, int waiters, int sessions, int records) {
@@ -44,6 +47,12 @@ public final class PrometheusPage {
         gauge("claviger.lock.waiters", "Requests that wait for a lock", State::waiters);
         gauge("claviger.sessions", "Sessions of clients", State::sessions);
         gauge("claviger.records", "Records of the key-value store", State::records);
+        for (Shortage resource : Shortage.values()) {
+            Gauge.builder("claviger.full", this, page -> page.full.contains(resource) ? 1 : 0)
+                    .description("1 while new requests are refused because the resource is full")
+                    .tag("resource", resource.word())
+                    .register(registry);
+        }
         Gauge.builder("claviger.cluster.nodes", server.cluster(), cluster -> count(cluster, true))
                 .description("Nodes of the cluster that answer the leader; 0 without a cluster")
                 .register(registry);
@@ -73,7 +82,8 @@ public final class PrometheusPage {
     }
 
     /** Returns the page in the format with this content type. */
-    public String text(State now, String contentType) {
+    public String text(State now, List<Shortage> fullNow, String contentType) {
+        full = fullNow;
         state = now;
         return registry.scrape(contentType);
     }

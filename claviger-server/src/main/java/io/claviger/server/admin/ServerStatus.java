@@ -1,8 +1,12 @@
 package io.claviger.server.admin;
 
+import io.claviger.engine.LockMachine;
 import io.claviger.server.history.History;
 import io.claviger.server.net.Front;
+import io.claviger.wire.Shortage;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Information about a server that its engine does not have.
@@ -13,6 +17,7 @@ import java.util.List;
  * @param fronts the open fronts; more may be added while the server starts
  * @param history what happened to the locks
  * @param cluster answers requests about the cluster
+ * @param diskFull returns whether the disk is full
  */
 public record ServerStatus(
         String version,
@@ -20,4 +25,27 @@ public record ServerStatus(
         long startedNanos,
         List<Front> fronts,
         History history,
-        ClusterControl cluster) {}
+        ClusterControl cluster,
+        BooleanSupplier diskFull) {
+    /** Describes a server without a disk. */
+    public ServerStatus(
+            String version,
+            String durability,
+            long startedNanos,
+            List<Front> fronts,
+            History history,
+            ClusterControl cluster) {
+        this(version, durability, startedNanos, fronts, history, cluster, () -> false);
+    }
+
+    /** Returns the resources that are full. Must be called on the engine's thread. */
+    public List<Shortage> shortages(LockMachine machine) {
+        return Stream.of(Shortage.values())
+                .filter(resource -> switch (resource) {
+                    case DISK -> diskFull.getAsBoolean();
+                    case MEMORY -> machine.isMemoryFull();
+                    case RECORDS -> machine.areRecordsFull();
+                })
+                .toList();
+    }
+}

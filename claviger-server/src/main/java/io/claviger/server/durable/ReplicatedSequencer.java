@@ -1,7 +1,5 @@
 package io.claviger.server.durable;
 
-import java.util.Objects;
-import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.EngineObserver;
@@ -21,6 +19,7 @@ import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -93,7 +92,9 @@ public final class ReplicatedSequencer implements Sequencer {
     /** Whether the next entry waits for the pending ones. */
     private boolean heldBack;
 
-    private boolean diskFull;
+    /** Other threads read it too. */
+    private volatile boolean diskFull;
+
     private TimeSource.@Nullable Timer timer;
     private long timerNanos = Long.MAX_VALUE;
     private boolean closed;
@@ -186,6 +187,11 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     @Override
+    public boolean isDiskFull() {
+        return diskFull;
+    }
+
+    @Override
     public long allowanceBytes() {
         return waiting.allowanceBytes();
     }
@@ -251,7 +257,7 @@ public final class ReplicatedSequencer implements Sequencer {
                 ? open.session()
                 : command.origin().session();
         Batch.Refusal refusal = new Batch.Refusal(new Event.Rejected(session, reason), machine.asRetry(command));
-Batch.Item item = new Batch.Item(null, refusal, reply, CommandBytes.BASE);
+        Batch.Item item = new Batch.Item(null, refusal, reply, CommandBytes.BASE);
         waiting.add(item);
         next.refuse(item);
         scheduleFlush();

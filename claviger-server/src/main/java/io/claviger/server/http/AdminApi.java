@@ -19,6 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,7 @@ final class AdminApi {
     private static final String API = "/api/v1/";
     private static final String LIVE = "/health/live";
     private static final String READY = "/health/ready";
+    private static final String SERVING = "/health/serving";
     private static final String METRICS = "/metrics";
     private static final String OPEN_METRICS = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
@@ -77,7 +79,7 @@ final class AdminApi {
 
     /** Returns whether a path needs no password. */
     static boolean isPublic(String path) {
-        return FILES.contains(path) || path.equals(LIVE) || path.equals(READY);
+        return FILES.contains(path) || path.equals(LIVE) || path.equals(READY) || path.equals(SERVING);
     }
 
     /** Returns whether a path shows or changes the state of the server. */
@@ -87,10 +89,15 @@ final class AdminApi {
 
     void register(RoutesConfig routes) {
         FILES.forEach(path -> routes.get(path, AdminApi::file));
-        routes.get(LIVE, context -> health(context, 200, "live"));
-        routes.get(READY, this::ready);
+        Health health = new Health(console);
+        Handler ready = probe(health::ready, Health.NOT_READY);
+        Handler serving = probe(health::serving, Health.NOT_SERVING);
+        routes.get(LIVE, Health.LIVE::answer);
+        routes.get(READY, ready);
+        routes.get(SERVING, serving);
         // Some load balancers send HEAD. By default, Javalin answers that with 200 and asks nobody.
-        routes.head(READY, this::ready);
+        routes.head(READY, ready);
+        routes.head(SERVING, serving);
         routes.get(METRICS, this::metrics);
         routes.get(API + "server", context -> answer(context, 200, console.server(number(context, "rates_after", 0))));
         routes.get(
@@ -143,18 +150,10 @@ final class AdminApi {
 
     // ------------------------------------------------------------------------------------------ health and metrics
 
-    private void ready(Context context) {
-        context.future(() -> within(console.confirmChange())
-                .handleAsync(
-                        (reply, failure) -> {
-                            health(context, failure == null ? 200 : 503, failure == null ? "ready" : "not ready");
-                            return null;
-                        },
-                        threads(context)));
-    }
-
-    private static void health(Context context, int status, String text) {
-        new Answer(status, Answer.JSON, "{\"status\": \"" + text + "\"}").answer(context);
+    private static Handler probe(Supplier<CompletionStage<Answer>> check, Answer withoutAnswer) {
+        return context -> context.future(() -> within(check.get())
+                .exceptionally(failure -> withoutAnswer)
+                .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
     }
 
     private void metrics(Context context) {

@@ -42,6 +42,11 @@ public final class MeasuredSequencer implements Sequencer {
     }
 
     @Override
+    public boolean isDiskFull() {
+        return sequencer.isDiskFull();
+    }
+
+    @Override
     public long allowanceBytes() {
         return sequencer.allowanceBytes();
     }

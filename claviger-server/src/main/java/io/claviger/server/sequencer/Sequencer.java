@@ -53,6 +53,11 @@ public interface Sequencer extends AutoCloseable {
      */
     void subscribe(long session, Consumer<Event.Notice> observer);
 
+    /** Returns whether new data is rejected because the disk is full. */
+    default boolean isDiskFull() {
+        return false;
+    }
+
     /** Stops the notices of a session. Does not end the session. */
     void unsubscribe(long session);
 

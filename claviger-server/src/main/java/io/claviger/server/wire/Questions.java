@@ -17,6 +17,7 @@ import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.ListeningPort;
 import io.claviger.wire.Response.ServerState;
+import io.claviger.wire.Shortage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -142,7 +143,8 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
                 machine.waiterCount(),
                 server.fronts().stream().map(Questions::port).toList(),
                 runtime.totalMemory() - runtime.freeMemory(),
-                runtime.maxMemory());
+                runtime.maxMemory(),
+                server.shortages(machine).stream().map(Shortage::word).toList());
     }
 
     private static ListeningPort port(Front front) {

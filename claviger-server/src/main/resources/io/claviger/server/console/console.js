@@ -51,6 +51,8 @@ function Lost() {
     <button class="btn" onclick=${load}>Try now</button></div>`;
 }
 
+const Full = () => html`<div class="banner" role="alert"><span>${state.full} Holders can still renew and release.</span></div>`;
+
 const Refused = () => html`<div class="center"><h1>The server refused the request</h1><p class="dim">${shown(state.problem)}</p>
   <a class="more" href="#/">Overview</a></div>`;
 
@@ -73,7 +75,7 @@ const Footer = ({command}) => html`<footer><span class="mono one">${shown(comman
 function App() {
   const {data, dialog, lost, problem, route} = state;
   const view = views[route.view];
-  return html`<${Header} />${lost && html`<${Lost} />`}
+  return html`<${Header} />${lost ? html`<${Lost} />` : state.full && !state.signIn && html`<${Full} />`}
     <main>${state.signIn ? html`<${SignIn} />` : problem ? html`<${Refused} />` : data && view.content()}</main>
     ${data && html`<${Footer} command=${view.command()} />`}${dialog && html`<${Release} />`}`;
 }

@@ -76,7 +76,7 @@ export const Nothing = ({what, where}) => html`<div class="center"><h1>No ${what
 
 /** The page of a server that nobody uses yet. */
 export const First = () => html`<div class="center"><h1>No lock is held</h1>
-  <p class="dim">The server is ready. Locks appear here within a second.</p>
+  <p class="dim">${!state.full && 'The server is ready. '}Locks appear here within a second.</p>
   <h2>Hold a lock while a command runs</h2><${Command} text=${`claviger run${url()} hello -- sleep 60`} />
   <h2>In a second terminal: wait until the first command has ended</h2>
   <${Command} text=${`claviger run${url()} hello -- echo "my turn"`} /></div>`;

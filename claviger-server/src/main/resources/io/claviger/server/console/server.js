@@ -20,7 +20,7 @@ function spare(nodes) {
 }
 
 function title({nodes}) {
-  if (!nodes.length) return 'The server is up';
+  if (!nodes.length) return state.full ? 'The server is full' : 'The server is up';
   const silent = nodes.filter(node => !node.answers);
   return !silent.length ? `All ${nodes.length} nodes are up`
     : silent.length === 1 ? `Node ${silent[0].name} does not answer` : `${silent.length} nodes do not answer`;

@@ -15,6 +15,7 @@ export const state = {
   signIn: '',                    // the message above the password; empty if none is needed
   rates: [],                     // the seconds of the charts
   server: null,
+  full: '',                      // what the server says about its full disk or memory; empty if it has room
   paused: false,
   unseen: 0,                     // rows that came while the list stood still
   dialog: null,                  // the grant that is about to be released
@@ -127,6 +128,10 @@ export async function ask(path, options = {}) {
   throw Object.assign(new Error(message), {status: response.status});
 }
 
+/** Asks whether the server is full. The request of the view reports a lost connection, so a failure here changes nothing. */
+const shortage = () => fetch('/health/serving', {signal: AbortSignal.timeout(PATIENCE), cache: 'no-store'})
+  .then(response => response.json()).then(health => health.message ?? '', () => state.full);
+
 /**
  * Asks for the data of the current view, and again every second. Unlike server-sent events, polling needs no connection
  * for each page, recovers from a lost connection by itself, and asks a slow server less often.
@@ -137,11 +142,13 @@ export async function load() {
   const begun = performance.now();
   let pause = 1000;
   try {
-    const [answer, server] = await Promise.all([
+    const [answer, server, full] = await Promise.all([
       ask(views[asked.view].path(asked)),
       state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER),
+      shortage(),
     ]);
     if (asked !== state.route) return;
+    state.full = full;
     accept(answer, server);
     // A server with very many locks needs time for an answer. It should not spend it all on this page.
     pause = Math.max(pause, 10 * (performance.now() - begun));

@@ -261,6 +261,7 @@ class AdminApiE2eTest {
         server = RestServer.withConsole(ServerConfig.builder()
                 .security(Security.builder().password("right").build()));
         assertThat(send("GET", "/health/live").statusCode()).isEqualTo(200);
+        assertThat(send("GET", "/health/serving").statusCode()).isEqualTo(200);
         assertThat(send("GET", "/health/ready").body()).contains("ready");
         assertThat(send("HEAD", "/health/ready").headers().firstValue("Content-Type"))
                 .contains("application/json");
@@ -304,7 +305,7 @@ class AdminApiE2eTest {
         JsonObject paths = get("/openapi.json").getAsJsonObject("paths");
         Set<String> described = new TreeSet<>();
         paths.keySet().stream().filter(AdminApi::has).forEach(described::add);
-        assertThat(described).hasSize(11).contains("/api/v1/unlock", "/metrics", "/health/ready");
+        assertThat(described).hasSize(12).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {
             if (path.startsWith("/api/") && paths.getAsJsonObject(path).has("get")) {
                 JsonElement properties = paths.getAsJsonObject(path)

@@ -1,0 +1,40 @@
+package io.claviger.wire;
+
+import java.util.Arrays;
+import java.util.Locale;
+
+/** A resource of a server that is full. Protocols carry its {@link #word()}, so that later versions can add others. */
+public enum Shortage {
+    /** The disk of the data directory. */
+    DISK("The server's disk is full: new locks, sessions and records are refused. Free some space."),
+    /** The memory for clients, or the share of it that one address may use. */
+    MEMORY("The server's memory, or one host's share of it, is full: new locks and sessions are refused."
+            + " Release some, or raise the heap with -Xmx."),
+    /** The part of the memory that records may use. */
+    RECORDS("The server's memory for records is full: new records are refused. Delete some.");
+
+    private final String message;
+
+    Shortage(String message) {
+        this.message = message;
+    }
+
+    /** Returns the name for programs, such as {@code disk}. */
+    public String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the effect and the remedy, for people. */
+    public String message() {
+        return message;
+    }
+
+    /** Returns the message for a word, even for that of a later version. */
+    public static String messageOf(String word) {
+        return Arrays.stream(values())
+                .filter(known -> known.word().equals(word))
+                .findFirst()
+                .map(Shortage::message)
+                .orElse("The server's resource '" + word + "' is full.");
+    }
+}
