@@ -45,9 +45,11 @@ function Chart({keys, log, format}) {
 }
 
 function Stat({title, format, lines, log, mark}) {
-  const second = state.rates[state.picked ?? state.rates.length - 1];
+  // A quiet second has no times. Then the newest ones of the chart are shown, with their time of day.
+  const second = state.picked === null ? state.rates.findLast(each => each[lines[0][1]] != null) : state.rates[state.picked];
+  const earlier = state.picked === null && second && second !== state.rates.at(-1);
   const value = key => second?.[key] == null ? '–' : format(second[key]);
-  return html`<div class="stat"><h2>${title}</h2>
+  return html`<div class="stat"><h2>${title}${earlier && html`<span class="dim when">${' at '}${clock(second.time_millis)}</span>`}</h2>
     <dl>${lines.map(([label, key]) => html`<div><dt>${label}</dt><dd>${value(key)}</dd></div>`)}</dl>
     <${Chart} keys=${lines.map(([, key]) => key)} log=${log} format=${mark} /></div>`;
 }

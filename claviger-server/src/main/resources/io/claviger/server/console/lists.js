@@ -1,5 +1,5 @@
 // The lists: locks, sessions, records and events. The server searches, sorts and pages.
-import {Chip, Command, First, Lease, Lock, Name, Nothing, Onward, Pager, Search, Table, Who, url} from './parts.js';
+import {Chip, Command, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Search, Table, Who, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
 import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
@@ -31,8 +31,9 @@ function LockRow({lock}) {
   const others = lock.capacity > 1 && holder ? lock.capacity - lock.available - holder.permits : 0;
   const held = holder && whole(lasting(holder.seconds));
   return html`<tr data-row>
-    <td><${Lock} name=${lock.name} />${holder && html`<div class="under one"><${Who} client=${holder.client} />, ${held}</div>`}</td>
-    <td class="w1" title=${holder?.client.label}>${holder && html`<${Who} client=${holder.client} />`}
+    <td><${Lock} name=${lock.name} />${holder && html`<div class="under one">
+      <${Revoked} claims=${[holder]} /><${Who} client=${holder.client} />, ${held}</div>`}</td>
+    <td class="w1" title=${holder?.client.label}>${holder && html`<${Revoked} claims=${[holder]} /><${Who} client=${holder.client} />`}
       ${others > 0 && html`<span class="dim">${' and '}${count(others)} more</span>`}</td>
     <td class="w1">${holder && html`${clock(began(holder))}${'\u2002'}<span class="dim">${held}</span>`}</td>
     <td class="num w1">${holder && html`<${Lease} claim=${holder} />`}</td>

@@ -1,6 +1,6 @@
 // The first view: which locks block other clients, by the waiting time that they cause.
 import {LockCharts} from './charts.js';
-import {First, Lock, Table, Who, url} from './parts.js';
+import {First, Lock, Revoked, Table, Who, url} from './parts.js';
 import {html} from './preact.js';
 import {lasting, state, toLock} from './state.js';
 import {count, many, shown, whole} from './text.js';
@@ -66,6 +66,7 @@ function Tree() {
         ${depth > 0 && html`<span class="dim fix">holds</span>`}<${Lock} name=${lock.name} />
         ${!depth && holder && html`<span class="one"><span class="dim">held by </span>
           ${lock.holders.length > 1 ? many(lock.holders.length, 'client') : html`<${Who} client=${holder.client} />`}</span>`}
+        <${Revoked} claims=${lock.holders} />
         ${!depth && isCircle(lock) && html`<span class="bad fix">They wait for each other</span>`}<//>
       ${rows.map(waiter => waiterRow(waiter, depth + 1))}
       ${hidden > 0 && html`<${Row} depth=${depth + 1} ms=${hiddenMillis}>
@@ -89,7 +90,7 @@ export const overview = {
   content() {
     const {data, rates} = state;
     if (!data.locks && !rates.some(second => second.grants)) return html`<${First} />`;
-    const held = `${many(data.locks, 'lock is', 'locks are')} held in ${many(data.sessions, 'session')}.`;
+    const held = `${many(data.locks, 'lock is', 'locks are')} held. ${many(data.sessions, 'session is', 'sessions are')} open.`;
     const hidden = data.contended_locks - data.contended.length;
     return html`<div class="split"><div>
       <h1 class="lead">${data.waiters ? `${many(data.waiters, 'client waits', 'clients wait')} for ${many(data.contended_locks, 'lock')}`

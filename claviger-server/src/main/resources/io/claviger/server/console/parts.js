@@ -18,6 +18,10 @@ export const Lock = ({name}) => html`<${Name} text=${name} href=${toLock(name)} 
 export const Who = ({client}) => html`${shown(client.program)}
   ${client.host && html`<span class="dim">${' on '}${shown(client.host)}</span>`}`;
 
+/** Marks a holder whose lock was revoked, and who has not stopped yet. */
+export const Revoked = ({claims}) => claims.some(claim => claim.revoked)
+  && html`<span class="bad fix">${claims.every(claim => claim.revoked) ? 'revoked' : 'partly revoked'}${' '}</span>`;
+
 export function Copy({text}) {
   const copy = async event => {
     const button = event.currentTarget;

@@ -87,7 +87,7 @@ class ConsoleLoadE2eTest extends BrowserTest {
         // The load holds up to ten locks more.
         assertThat(main())
                 .containsText(
-                        Pattern.compile("100,0(0\\d|10) locks are held in 2 sessions"),
+                        Pattern.compile("100,0(0\\d|10) locks are held\\. 2 sessions are open"),
                         new ContainsTextOptions().setTimeout(PATIENCE_MILLIS));
         assertThat(longestFrameUnderLoad()).as("the overview's longest frame").isLessThan(500);
         visit("locks");
