@@ -356,6 +356,28 @@ class AdminCommandsTest {
     }
 
     @Test
+    void statusNamesAFullDisk(@TempDir Path data) throws Exception {
+        assertThat(json("status", "--json")).containsEntry("full", List.of());
+        ServerConfig config = ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(ServerConfig.OFF)
+                .dataDirectory(data)
+                .build();
+        ClavigerServer.start(config).close();
+        // A directory in its place keeps the reserve from growing, as a full disk does.
+        Files.deleteIfExists(data.resolve("reserve"));
+        Files.createDirectory(data.resolve("reserve"));
+        try (ClavigerServer full = ClavigerServer.start(config)) {
+            String there = "127.0.0.1:" + full.fronts().get(0).address().getPort();
+            long end = System.nanoTime() + LONG.toNanos();
+            while (!run("status", "--url", there).out().contains("problem      The server's disk is full")) {
+                assertThat(System.nanoTime() - end).isNegative();
+            }
+            assertThat(json("status", "--json", "--url", there)).containsEntry("full", List.of("disk"));
+        }
+    }
+
+    @Test
     void topOnce_andBench() throws Exception {
         try (Lease lease = client.lock("held").acquire()) {
             assertThat(lease.isValid()).isTrue();

@@ -67,6 +67,10 @@ final class DurableVirtualServer implements VirtualServer {
         }
     }
 
+    void fullDisk(boolean full) {
+        log.setFull(full);
+    }
+
     /** Sets the time that each write takes. */
     void slowDisk(Duration write) {
         log.setWriteNanos(write.toNanos());

@@ -48,6 +48,10 @@ class RandomSchedulesTest {
         HEAL,
         RESTART,
         SLOW_DISK,
+        PUT,
+        FULL_DISK,
+        FULL_MEMORY,
+        CONNECTION_LIMIT,
         PASS
     }
 
@@ -80,6 +84,12 @@ class RandomSchedulesTest {
             Kind.HEAL,
             Kind.RESTART,
             Kind.SLOW_DISK,
+            Kind.PUT,
+            Kind.PUT,
+            Kind.FULL_DISK,
+            Kind.FULL_MEMORY,
+            Kind.CONNECTION_LIMIT,
+            Kind.HEAL,
             Kind.PASS,
             Kind.PASS,
             Kind.PASS);
@@ -133,6 +143,10 @@ class RandomSchedulesTest {
             case HEAL -> world.heal();
             case RESTART -> world.restart();
             case SLOW_DISK -> world.slowDisk(Duration.ofMillis(amount % 3 == 0 ? amount * 3L : amount % 20));
+            case PUT -> world.put(client);
+            case FULL_DISK -> world.network.fullDisk(true);
+            case FULL_MEMORY -> world.network.fullMemory(true);
+            case CONNECTION_LIMIT -> world.network.connectionLimit(true);
             case PASS -> world.pass(Duration.ofMillis(amount * 3L));
         }
         world.pass(Duration.ofMillis(amount % 50));

@@ -1,12 +1,15 @@
 package io.claviger.client;
 
+import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
+import io.claviger.kv.Value;
 import io.claviger.spi.AcquireRequest;
+import io.claviger.spi.Callbacks;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.HistoryChecker;
 import java.time.Duration;
@@ -14,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +45,7 @@ final class SimulatedClients {
     final List<Client> clients = new ArrayList<>();
     private final HistoryChecker history = new HistoryChecker();
     private final List<Held> held = new ArrayList<>();
+    private final Map<String, CompletableFuture<?>> writes = new LinkedHashMap<>();
     private final List<String> violations = new ArrayList<>();
 
     /** A lock name and its number of permits. */
@@ -124,6 +129,14 @@ final class SimulatedClients {
         });
     }
 
+    /** Writes a record with a new key. */
+    void put(Client client) {
+        client.wire.execute(() -> {
+            String key = "record " + writes.size();
+            writes.put(key, client.wire.locks.keyValues().putAsync(key, Value.text("value")));
+        });
+    }
+
     void cancel(Client client) {
         client.wire.execute(() -> client.requests.stream()
                 .filter(request -> !request.isDone())
@@ -170,6 +183,9 @@ final class SimulatedClients {
      */
     void heal() {
         slowDisk(Duration.ZERO);
+        network.fullDisk(false);
+        network.fullMemory(false);
+        network.connectionLimit(false);
         clients.forEach(Client::heal);
         pass(RECONNECTED);
         Map<String, Long> sessions = new HashMap<>();
@@ -255,7 +271,10 @@ final class SimulatedClients {
         held.forEach(mine -> mine.client.wire.execute(() -> release(mine)));
         // Meanwhile, sessions that their clients gave up expire.
         pass(TTL);
+        checkClientsWork();
         LockMachine machine = network.server.machine();
+        writes.forEach(
+                (key, write) -> checkWrite(key, write, machine.record(key).isPresent()));
         if (machine.claimCount() > 0) {
             violations.add("L3: everything was released, but the server has " + machine.locks("", "", 10, 10));
         }
@@ -269,6 +288,30 @@ final class SimulatedClients {
         violations.addAll(history.violations());
         if (!violations.isEmpty()) {
             throw new AssertionError(String.join("\n", violations));
+        }
+    }
+
+    private void checkClientsWork() {
+        for (Client client : clients) {
+            CompletableFuture<Lease> asked =
+                    client.wire.locks.lock("afterwards").acquireAsync();
+            pass(SLICE);
+            if (asked.isDone() && !asked.isCompletedExceptionally()) {
+                asked.join().releaseAsync();
+                pass(SLICE);
+            } else {
+                violations.add("L9: a client does not work after the faults have ended: " + asked);
+            }
+        }
+    }
+
+    private void checkWrite(String key, CompletableFuture<?> write, boolean stored) {
+        boolean right = write.handle((done, failure) -> failure == null
+                        ? stored
+                        : !stored || Callbacks.cause(failure) instanceof IndeterminateException)
+                .getNow(false);
+        if (!right) {
+            violations.add("K4: the write of '" + key + "' ended as " + write + ", and stored is " + stored);
         }
     }
 

@@ -22,6 +22,7 @@ final class SimulatedLog implements ReplicatedLog {
         private int snapshotIndex;
 
         private long writeNanos;
+        private boolean full;
 
         int size() {
             return entries.size();
@@ -67,6 +68,7 @@ final class SimulatedLog implements ReplicatedLog {
             state.apply(i + 1, files.entries.get(i));
         }
         replica = state;
+        state.diskFull(files.full);
     }
 
     @Override
@@ -134,5 +136,11 @@ final class SimulatedLog implements ReplicatedLog {
     @Override
     public void close() {
         killed = true;
+    }
+
+    /** Reports that the disk is full, or has space again. It stays so over a restart. */
+    void setFull(boolean full) {
+        files.full = full;
+        live().diskFull(full);
     }
 }

@@ -5,6 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.Command;
+import io.claviger.engine.Limits;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.history.History;
@@ -16,6 +17,7 @@ import io.claviger.testkit.ContractBackend;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,6 +55,7 @@ final class VirtualNetwork implements ContractBackend {
 
     private final List<VirtualClient> clients = new CopyOnWriteArrayList<>();
     private volatile @Nullable Thread loopThread;
+    private volatile boolean crowded;
 
     /** Creates a network whose loop has a thread of its own, so that a test can use blocking calls. */
     VirtualNetwork() {
@@ -118,6 +121,24 @@ final class VirtualNetwork implements ContractBackend {
     /** Delays all frames of the server from now on, or delivers them again. */
     void holdUp(boolean hold) {
         clients.forEach(client -> client.holdUp(hold));
+    }
+
+    /** Fills the disk of a durable server, or frees it. */
+    void fullDisk(boolean full) {
+        if (server instanceof DurableVirtualServer durable) {
+            onLoop(() -> durable.fullDisk(full));
+        }
+    }
+
+    /** Leaves the server no memory for anything new, or all of it. */
+    void fullMemory(boolean full) {
+        onLoop(() -> server.submit(new Command.LimitMemory(Limits.MAX_RECORD_BYTES, full ? 0 : Long.MAX_VALUE)));
+        settle();
+    }
+
+    /** Answers new connections as a server at its connection limit does, or accepts them again. */
+    void connectionLimit(boolean reached) {
+        crowded = reached;
     }
 
     /** Breaks all connections. Both sides notice. */
@@ -318,6 +339,9 @@ final class VirtualNetwork implements ContractBackend {
             Link link = new Link(this, listener);
             if (denying) {
                 execute(() -> link.endClient(new Connector.Ending(true, "wrong password")));
+            } else if (crowded) {
+                ByteBuffer answer = StandardCharsets.US_ASCII.encode("err,too many connections\n");
+                execute(() -> link.endClient(ConnectionErrors.foreign(address, answer)));
             } else if (refusing) {
                 execute(() -> link.endClient("refuses connections"));
             } else {

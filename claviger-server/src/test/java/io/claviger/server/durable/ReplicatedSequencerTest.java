@@ -187,4 +187,20 @@ class ReplicatedSequencerTest {
         assertThat(submit(acquire("a", 2))).isCompletedExceptionally();
         assertThat(halts).hasSize(1);
     }
+
+    @Test
+    void K4_aFullDiskDoesNotDenyAWriteThatItCannotKnowOf() {
+        Command put = new Command.PutRecord(
+                new Origin(1, 1, 1, 0), "k", Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty());
+        Event.Reply first = answer(put);
+        log.replica().diskFull(true);
+        int entries = log.durable.size();
+        assertThat(answer(put)).isEqualTo(first);
+        assertThat(log.durable).hasSize(entries);
+
+        answer(new Command.Release(new Origin(1, 1, 2, 1), key(1)));
+        assertThat(answer(put)).isEqualTo(new Event.Rejected(1, Rejection.SEQUENCE_FORGOTTEN));
+        answer(new Command.EndSession(Origin.unnumbered(1)));
+        assertThat(answer(put)).isEqualTo(new Event.Rejected(1, Rejection.UNKNOWN_SESSION));
+    }
 }

@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -52,6 +53,42 @@ class ConsoleE2eTest extends BrowserTest {
         assertShows(main(), "rails on web-1 has held this lock");
         assertShows(main(), "by the console at 127.0.0.1");
         assertThat(next.join().token().value()).isPositive();
+    }
+
+    @Test
+    void aRevokedHolderIsMarkedInEveryList() throws Exception {
+        client("flyway", "db-1").lock("db/migrate").acquire();
+        CompletableFuture<Lease> next =
+                client("rails", "web-1").lock("db/migrate").acquireAsync();
+        visit("lock/db%2Fmigrate");
+        press("Force release…");
+        press("Stop flyway");
+        visit("");
+        assertShows(main().locator("tr.root"), "revoked");
+        assertShows(main(), "1 lock is held. 2 sessions are open.");
+        shoot("revoked-overview");
+        visit("locks");
+        assertShows(main(), "revoked flyway on db-1");
+        shoot("revoked-locks");
+        assertThat(next).isNotDone();
+    }
+
+    @Test
+    void quietChartsShowTheirNewestTimes_andLabelsKeepTheirDistance() {
+        String overview = """
+                {"time_millis": 2000, "locks": 1, "holders": 1, "waiters": 0, "sessions": 1, "contended_locks": 0, "contended": [],
+                 "rates": [{"time_millis": 1000, "grants": 1, "hand_offs": 0, "hold_p99": 7200000, "hold_p50": 60000},
+                           {"time_millis": 2000, "grants": 0, "hand_offs": 0}]}""";
+        page.route("**/api/v1/overview*", route -> route.fulfill(new Route.FulfillOptions().setBody(overview)));
+        visit("");
+        Locator holds = page.locator(".stat").last();
+        assertShows(holds, "Time a lock is held at 00:00:01");
+        assertShows(holds, "2h\u00a000m");
+        Locator top = holds.locator(".mark").last();
+        assertShows(top, "10,000");
+        assertThat(top.locator("span").boundingBox().x)
+                .isGreaterThan(top.boundingBox().x + top.boundingBox().width + 4);
+        shoot("quiet");
     }
 
     @Test

@@ -10,7 +10,11 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.security.Security;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Takes away the server, or the password. */
 class ConsoleFaultsE2eTest extends BrowserTest {
@@ -83,5 +87,22 @@ class ConsoleFaultsE2eTest extends BrowserTest {
         signIn(page, "second");
         assertShows(main(), "No lock is held");
         assertShows(second.locator("main"), "No record is stored");
+    }
+
+    @Test
+    void aFullDiskIsShownOnEveryPage(@TempDir Path data) throws Exception {
+        server.close();
+        start(ServerConfig.builder().dataDirectory(data)).close();
+        // A directory in its place keeps the reserve from growing, as a full disk does.
+        Files.deleteIfExists(data.resolve("reserve"));
+        Files.createDirectory(data.resolve("reserve"));
+        server = start(ServerConfig.builder().dataDirectory(data));
+        for (String view : List.of("", "locks", "events", "server")) {
+            visit(view);
+            assertShows(page.getByRole(AriaRole.ALERT), "The server's disk is full");
+        }
+        assertShows(main(), "The server is full");
+        shoot("full");
+        server.close();
     }
 }

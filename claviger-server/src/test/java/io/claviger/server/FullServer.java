@@ -1,0 +1,68 @@
+package io.claviger.server;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.EngineObserver;
+import io.claviger.engine.Limits;
+import io.claviger.server.durable.DiskFaults;
+import io.claviger.server.durable.Recovery;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.wire.Shortage;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** A durable server with all listeners, whose resources a test can fill and free. */
+public final class FullServer implements AutoCloseable {
+    private final CompletableFuture<Sequencer> sequencer = new CompletableFuture<>();
+    private final ClavigerServer server;
+
+    public FullServer(Path data, LdlmConfig ldlm) throws ServerStartException {
+        ServerConfig config = ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(0)
+                .httpPort(0)
+                .console(true)
+                .ldlm(ldlm)
+                .build();
+        server = ClavigerServer.start(config, executor -> {
+            sequencer.complete(Recovery.start(
+                    executor, data, Duration.ofMinutes(10), Throwable::printStackTrace, EngineObserver.NONE));
+            return sequencer.join();
+        });
+    }
+
+    public InetSocketAddress text() {
+        return server.fronts().get(0).address();
+    }
+
+    public InetSocketAddress http() {
+        return server.fronts().get(2).address();
+    }
+
+    public void fill(Shortage resource) {
+        DiskFaults.setFull(sequencer.join(), resource == Shortage.DISK);
+        limit(
+                resource == Shortage.RECORDS ? 0 : Limits.MAX_RECORD_BYTES,
+                resource == Shortage.MEMORY ? 0 : Long.MAX_VALUE);
+    }
+
+    public void free() {
+        DiskFaults.setFull(sequencer.join(), false);
+        limit(Limits.MAX_RECORD_BYTES, Long.MAX_VALUE);
+    }
+
+    /** Sets the memory limits, and waits until they and all earlier changes are applied. */
+    public void limit(long recordBytes, long allBytes) {
+        sequencer
+                .join()
+                .submit(new Command.LimitMemory(recordBytes, allBytes))
+                .toCompletableFuture()
+                .join();
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}

@@ -1,0 +1,189 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.claviger.engine.Bytes;
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.Limits;
+import io.claviger.engine.Origin;
+import io.claviger.engine.Rejection;
+import io.claviger.server.FullServer;
+import io.claviger.server.LdlmConfig;
+import io.claviger.server.ServerStartException;
+import io.claviger.server.TestConnection;
+import io.claviger.wire.Shortage;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests what operators and the clients of each protocol see of a server whose disk or memory is full. */
+@SuppressWarnings("NullAway.Init") // The fields are set before each test.
+class FullServerTest {
+    @TempDir
+    Path data;
+
+    private FullServer server;
+
+    @BeforeEach
+    void start() throws ServerStartException {
+        server = new FullServer(data, LdlmConfig.DEFAULT.withKeepOnDisconnect(true));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private RestClient http() {
+        return new RestClient(URI.create("http://127.0.0.1:" + server.http().getPort()));
+    }
+
+    private HttpResponse<String> get(String path) {
+        return http().send("GET", path, "");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void statusHealthAndMetricsNameWhatIsFull(Shortage resource) {
+        String metric = "claviger_full{resource=\"" + resource.word() + "\"} ";
+        try (TestConnection admin = TestConnection.administer(server.text(), "")) {
+            server.fill(resource);
+            assertThat(admin.status().full()).containsExactly(resource.word());
+            HttpResponse<String> ready = get("/health/ready");
+            assertThat(ready.statusCode()).isEqualTo(503);
+            assertThat(RestClient.json(ready).get("full").getAsString()).isEqualTo(resource.word());
+            assertThat(RestClient.json(ready).get("message").getAsString()).isEqualTo(resource.message());
+            assertThat(http().send("HEAD", "/health/ready", "").statusCode()).isEqualTo(503);
+            assertThat(get("/metrics").body()).contains(metric + "1");
+
+            server.free();
+            assertThat(admin.status().full()).isEmpty();
+            assertThat(get("/health/ready").statusCode()).isEqualTo(200);
+            assertThat(get("/metrics").body()).contains(metric + "0");
+        }
+    }
+
+    @Test
+    void oneHostThatUsesUpItsShareIsReported() throws IOException {
+        server.limit(Limits.MAX_RECORD_BYTES, 20_000);
+        try (TestConnection admin = TestConnection.administer(server.text(), "");
+                Text client = new Text()) {
+            assertThat(admin.status().full()).isEmpty();
+            client.ask(".session");
+            String answer = "ok";
+            for (int i = 0; answer.startsWith("ok"); i++) {
+                answer = client.ask("lock,name:n" + i + ",id:1");
+            }
+            assertThat(answer).isEqualTo("err,no memory,id:1");
+            assertThat(admin.status().full()).containsExactly("memory");
+        }
+    }
+
+    @Test
+    void aWriteIsRefusedForLackOfMemory_notForTheNumberOfRecords() {
+        try (TestConnection client = TestConnection.open(server.text(), 0)) {
+            server.fill(Shortage.MEMORY);
+            Event answer = client.apply(
+                    new Command.PutRecord(Origin.NONE, "k", Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty()));
+            assertThat(((Event.Rejected) answer).reason()).isEqualTo(Rejection.NO_MEMORY);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theProbeOfTheHelmChartKeepsAFullServerInService(Shortage resource) throws IOException {
+        Path chart = Path.of(System.getProperty("claviger.root", ".."), "deploy/helm/templates/claviger.yaml");
+        Matcher probe = Pattern.compile("(?s)readinessProbe:.*?path: (\\S+)").matcher(Files.readString(chart));
+        assertThat(probe.find()).isTrue();
+        server.fill(resource);
+        HttpResponse<String> answer = get(probe.group(1));
+        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(answer.body()).contains(resource.message());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DISK, no storage", "MEMORY, no memory"})
+    void L9_aTextClientLearnsTheCause_andItsConnectionRecovers(Shortage resource, String cause) throws IOException {
+        server.fill(resource);
+        try (Text single = new Text();
+                Text session = new Text()) {
+            assertThat(single.ask("lock,name:a")).isEqualTo("err," + cause);
+            assertThat(session.ask(".session")).isEqualTo("session");
+            assertThat(session.ask("lock,name:a,id:1\nlock,name:b,id:2")).isEqualTo("err," + cause + ",id:1");
+            assertThat(session.in.readLine()).isEqualTo("err," + cause + ",id:2");
+            server.free();
+            assertThat(session.ask("lock,name:a,id:3")).startsWith("ok,id:3");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DISK, disk is full", "MEMORY, memory"})
+    void L9_anLdlmClientLearnsTheCause_andItsSessionRecovers(Shortage resource, String cause) {
+        server.fill(resource);
+        RestClient client = http();
+        client.open();
+        assertThat(RestClient.errorMessage(client.ask("/v1/lock", "{\"name\":\"a\"}")))
+                .contains(cause);
+        server.free();
+        assertThat(client.lock("a")).isNotEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DISK", "MEMORY"})
+    void anLdlmHolderRenewsAndUnlocksOverANewSession(Shortage resource) {
+        RestClient first = http();
+        first.open();
+        String key = first.ask("/v1/lock", "{\"name\":\"a\",\"lock_timeout_seconds\":600}")
+                .get("key")
+                .getAsString();
+        first.send("DELETE", "/session", "");
+        server.fill(resource);
+
+        RestClient next = http();
+        next.open();
+        JsonObject renewed =
+                next.ask("/v1/renew", "{\"name\":\"a\",\"key\":\"" + key + "\",\"lock_timeout_seconds\":600}");
+        assertThat(renewed.get("locked").getAsBoolean()).as("%s", renewed).isTrue();
+        assertThat(next.unlock("a", key).get("unlocked").getAsBoolean()).isTrue();
+    }
+
+    /** A connection of the text protocol. */
+    private final class Text implements AutoCloseable {
+        final Socket socket =
+                new Socket(server.text().getAddress(), server.text().getPort());
+        final BufferedReader in =
+                new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+
+        Text() throws IOException {
+            socket.setSoTimeout(20_000);
+        }
+
+        String ask(String line) throws IOException {
+            socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
+            return in.readLine();
+        }
+
+        @Override
+        public void close() throws IOException {
+            socket.close();
+        }
+    }
+}
