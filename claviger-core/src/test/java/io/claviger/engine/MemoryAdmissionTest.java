@@ -6,6 +6,7 @@ import io.claviger.engine.Command.Renewing;
 import io.claviger.engine.Command.Waiting;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests the limits that a server applies before a command gets into its log. */
@@ -110,6 +111,99 @@ class MemoryAdmissionTest {
         }
         assertThat(adopted * 2L * actor.length()).isBetween(LIMIT / 4, LIMIT / 2);
         assertThat(machine.hasRoomFor(new Command.Adopt(origin, tickets.get(999), key(), 0, Renewing.BY_KEY, "")))
+                .isTrue();
+    }
+
+    private static Command put(Origin origin, String key, int bytes) {
+        return new Command.PutRecord(
+                origin, key, Bytes.copyOf(new byte[bytes]), 0, Command.ANY_VERSION, Optional.empty());
+    }
+
+    private Command.Acquire withMinimumTime(Origin origin) {
+        return new Command.Acquire(origin, "n" + keys, key(), 1, 1, 0, Waiting.QUEUE, Renewing.BY_KEY, "", 1_000);
+    }
+
+    /** Takes permits with actors for as long as there is room. */
+    private void fill(long session) {
+        for (Command next = acquire(Origin.unnumbered(session), "first");
+                machine.hasRoomFor(next);
+                next = acquire(Origin.unnumbered(session), "actor " + keys)) {
+            assertThat(apply(next)).isInstanceOf(Event.Granted.class);
+        }
+    }
+
+    @Test
+    void anAddressThatHasUsedItsShareOpensNoSession_andMakesTheMemoryCountAsFull() {
+        open(1, "", "a");
+        assertThat(machine.isMemoryFull()).isFalse();
+        assertThat(machine.hasRoomFor(withMinimumTime(Origin.unnumbered(1)))).isTrue();
+
+        fill(1);
+
+        String label = "x".repeat(Limits.MAX_LABEL_LENGTH);
+        assertThat(machine.isMemoryFull()).isTrue();
+        assertThat(machine.hasRoomFor(new Command.OpenSession(2, SessionKind.CONNECTION, 0, key(), label, "a")))
+                .isFalse();
+        assertThat(machine.hasRoomFor(new Command.OpenSession(2, SessionKind.CONNECTION, 0, key(), label, "b")))
+                .isTrue();
+        assertThat(machine.hasRoomFor(new Command.Release(Origin.unnumbered(1), key())))
+                .isTrue();
+    }
+
+    @Test
+    void K4_aRecordNeedsRoomOnlyForItsGrowth_andARetryNeedsNone() {
+        open(1, "", "a");
+        Origin origin = Origin.unnumbered(1);
+        Command first = put(new Origin(1, 1, 1, 0), "first", 300_000);
+        assertThat(machine.hasRoomFor(first)).isTrue();
+        apply(first);
+        apply(put(origin, "second", 300_000));
+        fill(1);
+
+        assertThat(machine.hasRoomFor(put(origin, "third", 300_000))).isFalse();
+        assertThat(machine.hasRoomFor(put(origin, "second", 300_000))).isTrue();
+        assertThat(machine.hasRoomFor(first)).isTrue();
+        assertThat(machine.areRecordsFull()).isFalse();
+    }
+
+    @Test
+    void recordsOverTheirOwnLimitAreLeftToTheEngine_andCountAsFull() {
+        open(1, "", "a");
+        Origin origin = Origin.unnumbered(1);
+        for (String key : List.of("a", "b", "c")) {
+            apply(put(origin, key, 330_000));
+        }
+
+        assertThat(machine.areRecordsFull()).isTrue();
+        assertThat(machine.isMemoryFull()).isTrue();
+        assertThat(machine.hasRoomFor(put(origin, "d", 330_000))).isTrue();
+        assertThat(apply(put(origin, "d", 330_000))).isInstanceOf(Event.Rejected.class);
+    }
+
+    @Test
+    void commandsWithoutAnEffectNeedNoRoom() {
+        open(1, "", "a");
+        apply(withdraw(1, 1, 0));
+        apply(withdraw(1, 2, 1));
+        fill(1);
+        String actor = "x".repeat(Limits.MAX_ACTOR_LENGTH);
+        assertThat(machine.hasRoomFor(acquire(new Origin(1, 1, 3, 1), actor))).isFalse();
+
+        for (Origin idle : List.of(Origin.unnumbered(2), new Origin(1, 2, 3, 1), new Origin(1, 1, 1, 0))) {
+            assertThat(machine.hasRoomFor(acquire(idle, actor))).isTrue();
+            assertThat(machine.hasRoomFor(new Command.Adopt(idle, key(), key(), 0, Renewing.BY_KEY, actor)))
+                    .isTrue();
+        }
+        Command unknownTicket = new Command.Adopt(Origin.unnumbered(1), key(), key(), 0, Renewing.BY_KEY, actor);
+        assertThat(machine.hasRoomFor(unknownTicket)).isTrue();
+    }
+
+    @Test
+    void aSessionCanEnd_howeverManyRepliesItKeeps() {
+        open(1, "", "a");
+        assertThat(machine.hasRoomForReply(withdraw(1, 2, 0))).isTrue();
+        int kept = hoard(1);
+        assertThat(machine.hasRoomForReply(new Command.EndSession(new Origin(1, 1, kept + 1, 0))))
                 .isTrue();
     }
 
