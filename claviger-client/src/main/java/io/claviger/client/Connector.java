@@ -84,7 +84,7 @@ interface Connector extends AutoCloseable {
             return full ? message : "no server could be reached: " + message;
         }
 
-        Ending(boolean refused, String message) {
+        public Ending(boolean refused, String message) {
             this(refused, message, ConnectFailure.OTHER);
         }
 
