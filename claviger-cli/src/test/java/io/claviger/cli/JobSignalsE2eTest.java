@@ -77,10 +77,14 @@ class JobSignalsE2eTest {
         return tool;
     }
 
+    private static boolean isJava(ProcessHandle process) {
+        return process.info().command().orElse("").endsWith("/java");
+    }
+
     private static ProcessHandle java(ToolProcess tool) {
         return tool.handle()
                 .children()
-                .filter(child -> child.info().command().orElse("").endsWith("/java"))
+                .filter(JobSignalsE2eTest::isJava)
                 .findFirst()
                 .orElseThrow();
     }
@@ -166,6 +170,23 @@ class JobSignalsE2eTest {
             assertThat(run.out() + run.err()).isEmpty();
             assertThat(server.waiters("n")).isZero();
             assertThat(held.isValid()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("full")
+    @CsvSource({"run, 130", "tcpnetlock_do, 124"})
+    void signalBetweenTheGrantAndTheStart_endsTheToolSilently(String name, int status) throws Exception {
+        try (ToolProcess tool = start(List.of(), server.wrapper(name, "n"), "sleep", "300")) {
+            ToolProcess.until("the JVM runs", () -> tool.handle().children().anyMatch(JobSignalsE2eTest::isJava));
+            kill("STOP", tool.handle().pid());
+            ToolProcess.until(
+                    "the lock is granted",
+                    () -> !others.holdersAsync("n").join().isEmpty());
+            kill("INT", tool.handle().pid());
+            kill("CONT", tool.handle().pid());
+            assertThat(tool.status()).isEqualTo(status);
+            assertThat(tool.err()).isEmpty();
         }
     }
 

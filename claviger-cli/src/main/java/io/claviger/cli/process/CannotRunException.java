@@ -65,6 +65,11 @@ public final class CannotRunException extends Exception {
         return notFound(name, " (its interpreter is missing)");
     }
 
+    /** Returns whether a signal came before the start. Then the tool ends as at a signal while it waits: silently. */
+    public boolean isOfSignal() {
+        return status > NOT_FOUND;
+    }
+
     /** Returns the exit status: 127 if there is no such program, 126 if it cannot be run. */
     public int status() {
         return status;

@@ -91,7 +91,9 @@ public final class RunCommand extends CliCommand {
             MultiLease leases = holder.acquire(granted -> new ValidityWatch(granted, grace).leavesTime());
             return runHolding(leases, holder, selection, command, connection);
         } catch (CannotRunException e) {
-            complain(String.valueOf(e.getMessage()));
+            if (!e.isOfSignal()) {
+                complain(String.valueOf(e.getMessage()));
+            }
             return e.status();
         } catch (EndedException e) {
             return e.status();

@@ -135,6 +135,10 @@ public final class TnlDo {
             LockedCommand.require(argv.get(0), searchPath);
             return start(argv);
         } catch (CannotRunException e) {
+            if (e.isOfSignal()) {
+                boolean interrupted = e.status() == Signals.Kind.INT.status();
+                return new CommandRun.Outcome(interrupted ? CommandRun.INTERRUPTED : e.status(), true);
+            }
             console.line("ERROR: " + e.getMessage());
             return new CommandRun.Outcome(e.status(), true);
         }
