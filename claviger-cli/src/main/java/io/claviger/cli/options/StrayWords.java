@@ -129,7 +129,7 @@ public final class StrayWords {
         }
     }
 
-    /** Says that {@code --} is missing, or names what stands in its place. */
+    /** Says that {@code --} is missing, or names the word in its place. */
     private String missingCommand() {
         for (Word word : words) {
             if (word.option() == null) {

@@ -41,7 +41,7 @@ public final class SuspectNames {
         return new BadOptionException(problem + ". If this really is the name, add " + LITERAL);
     }
 
-    /** Says what is wrong with a word that a user may have meant as an option, or as several words. */
+    /** Describes the mistake in a word that a user may have meant as an option, or as several words. */
     static Optional<String> ofOption(String word) {
         int end = 0;
         while (end < word.length() && word.charAt(end) != '=' && !Character.isSpaceChar(word.charAt(end))) {
@@ -70,7 +70,7 @@ public final class SuspectNames {
         return Optional.empty();
     }
 
-    /** Says what is wrong with a name. Returns empty for an ordinary one. */
+    /** Describes the mistake in a name. Returns empty for an ordinary one. */
     static Optional<String> problem(String name) {
         if (name.isEmpty()) {
             return Optional.empty();

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Rejections.</b> If the disk is full, or too many commands wait for it, commands that store something new are
  * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases and ends of sessions are always accepted.
  * A retry of a command that has taken effect gets its reply from the state instead (S8, K4).
- * {@link WaitingCommands} limits the memory of what waits.
+ * {@link WaitingCommands} limits the memory of the waiting commands.
  */
 public final class ReplicatedSequencer implements Sequencer {
 
