@@ -245,6 +245,9 @@ final class VirtualNetwork implements ContractBackend {
         /** Used on the loop only. */
         private final List<Link> links = new ArrayList<>();
 
+        /** The connections that the server has closed, while its last frames are still on their way. */
+        private final List<Link> closing = new ArrayList<>();
+
         private final ArrayDeque<Runnable> frozenTasks = new ArrayDeque<>();
         private volatile boolean refusing;
         private volatile boolean denying;
@@ -282,11 +285,14 @@ final class VirtualNetwork implements ContractBackend {
         void holdUp(boolean toServer, boolean toClient) {
             toServerHeldUp = toServer;
             toClientHeldUp = toClient;
-            onLoop(() -> List.copyOf(links).forEach(link -> {
-                link.stalled = false;
-                link.pump();
-                link.deliver();
-            }));
+            onLoop(() -> {
+                List.copyOf(links).forEach(link -> {
+                    link.stalled = false;
+                    link.pump();
+                    link.deliver();
+                });
+                List.copyOf(closing).forEach(Link::deliver);
+            });
         }
 
         /** Delays all frames on the current connections until {@link #holdUp}. Later connections work. */
@@ -430,6 +436,9 @@ final class VirtualNetwork implements ContractBackend {
             while (!owner.toClientHeldUp && !owner.frozen && !toClient.isEmpty()) {
                 toClient.remove().run();
             }
+            if (toClient.isEmpty()) {
+                owner.closing.remove(this);
+            }
         }
 
         void cut() {
@@ -485,6 +494,7 @@ final class VirtualNetwork implements ContractBackend {
                 owner.links.remove(Link.this);
                 if (!lostToClient && !owner.toClientLost) {
                     toClient.add(() -> endClient("the server closed the connection"));
+                    owner.closing.add(Link.this);
                     owner.execute(Link.this::deliver);
                 }
             }
