@@ -137,13 +137,10 @@ final class RemoteGrant implements Grant, ClaimHandle {
     public CompletableFuture<Optional<String>> handOff(Duration adoptable) {
         HandOffText text = new HandOffText(request.name(), Keys.next(), request.options());
         Command command = new Command.HandOff(Origin.NONE, key, text.ticket(), adoptable.toNanos());
-        return submit("handed off", command, (event, sent) -> {
+        CompletableFuture<Optional<String>> done = submit("handed off", command, (event, sent) -> {
             if (event instanceof Event.HandedOff) {
                 return Optional.of(text.encode());
             }
-            // If an administrator has revoked the grant, this release confirms that the holder stopped. If the grant
-            // has ended, it does nothing.
-            releaseUnasked();
             if (event instanceof Event.Rejected rejected && rejected.reason() != Rejection.UNKNOWN_SESSION) {
                 throw new LeaseLostException(
                         request.name(),
@@ -151,6 +148,13 @@ final class RemoteGrant implements Grant, ClaimHandle {
                         "the hand-off was refused: " + Refusals.describe(rejected.reason()));
             }
             return Optional.empty();
+        });
+        return done.whenComplete((handedOff, failure) -> {
+            // The holder has stopped, and the server may refuse the hand-off, also after the caller has given up.
+            // If an administrator has revoked the grant, this release confirms it. After a hand-off, it does nothing.
+            if (failure != null || handedOff.isEmpty()) {
+                releaseUnasked();
+            }
         });
     }
 
