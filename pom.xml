@@ -71,6 +71,8 @@
     <!-- The one of Javalin. -->
     <jetty.version>12.1.12</jetty.version>
     <jmh.version>1.37</jmh.version>
+    <!-- Never below 1.4.1: earlier versions can forget a vote. -->
+    <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lincheck.version>3.7</lincheck.version>
@@ -175,6 +177,38 @@
           <exclusion>
             <groupId>org.eclipse.jetty.ee10.websocket</groupId>
             <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <!-- The server has its own storage and transport. -->
+        <groupId>com.alipay.sofa</groupId>
+        <artifactId>jraft-core</artifactId>
+        <version>${jraft.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.alipay.sofa</groupId>
+            <artifactId>bolt</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.alipay.sofa</groupId>
+            <artifactId>hessian</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.code.findbugs</groupId>
+            <artifactId>jsr305</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>net.java.dev.jna</groupId>
+            <artifactId>jna</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.ow2.asm</groupId>
+            <artifactId>asm</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.rocksdb</groupId>
+            <artifactId>rocksdbjni</artifactId>
           </exclusion>
         </exclusions>
       </dependency>
@@ -344,6 +378,16 @@
                   <version>[3.8,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
+                <bannedDependencies>
+                  <message>Claviger does not use the storage and the transport of JRaft: see docs/decisions.md.</message>
+                  <excludes>
+                    <exclude>com.alipay.sofa*</exclude>
+                    <exclude>org.rocksdb</exclude>
+                  </excludes>
+                  <includes>
+                    <include>com.alipay.sofa:jraft-core:[1.4.1,)</include>
+                  </includes>
+                </bannedDependencies>
                 <banDuplicatePomDependencyVersions/>
                 <requirePluginVersions>
                   <unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList>

@@ -29,6 +29,10 @@
       <artifactId>claviger-ldlm</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.alipay.sofa</groupId>
+      <artifactId>jraft-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>

@@ -223,14 +223,14 @@ class ClusterE2eTest {
             try (LockClient client = connect();
                     RemoteAdmin admin = RemoteConfig.parse(uri()).connectAdmin()) {
                 Value large = Value.bytes(new byte[30_000]);
-                for (int i = 0; i < 20; i++) {
+                for (int i = 0; i < 200; i++) {
                     client.keyValues().put("release", large);
                 }
                 stop("c");
                 delete(folder.resolve("c"));
                 start("c");
                 admin.letIn("c", "");
-                assertThat(folder.resolve("c/cluster/snapshot")).isNotEmptyDirectory();
+                assertThat(folder.resolve("c/cluster/jraft/snapshot")).isNotEmptyDirectory();
                 stop("a");
                 assertThat(client.keyValues().get("release").map(Entry::value)).contains(large);
             }

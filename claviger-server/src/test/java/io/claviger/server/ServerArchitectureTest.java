@@ -23,7 +23,7 @@ class ServerArchitectureTest {
     /** The packages from the top down. A row may use itself, the rows below it, and the settings. */
     private static final List<String> ROWS = List.of(
             "text wire grpc http",
-            "cluster raft",
+            "cluster",
             "admin ldlm",
             "history durable",
             "metrics",

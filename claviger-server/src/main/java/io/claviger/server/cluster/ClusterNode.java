@@ -6,7 +6,6 @@ import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.log.ClusterDirectory;
-import io.claviger.server.raft.Member;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.Closeable;

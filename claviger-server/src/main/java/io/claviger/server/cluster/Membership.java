@@ -8,7 +8,6 @@ import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.log.ExplainedException;
-import io.claviger.server.raft.Member;
 import io.claviger.server.security.RareMessage;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;

@@ -5,9 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.claviger.ServerAddress;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
-import io.claviger.server.raft.Environment;
-import io.claviger.server.raft.Member;
-import io.claviger.server.raft.Message;
 import io.claviger.server.security.RareMessage;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -36,7 +33,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +45,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -61,14 +61,17 @@ import org.slf4j.LoggerFactory;
  */
 // Netty's futures need no check: a failed write closes the channel, and messages may get lost.
 @SuppressWarnings("FutureReturnValueIgnored")
-final class NodePort implements Environment.Network {
+final class NodePort {
     /** The longest frame: enough for the events that two nodes exchange, and for the longest entry. */
     private static final int MAX_BYTES = 4 << 20;
 
     private static final int LENGTH_BYTES = 4;
     private static final char QUESTION = 'q';
     private static final char ANSWER = 'a';
-    private static final char HELLO = 'h';
+
+    /** Nodes of the former format greet with 'h', so the two never exchange messages. */
+    private static final char HELLO = 'H';
+
     private static final char MESSAGE = 'm';
     private static final int HELLO_PARTS = 3;
 
@@ -77,12 +80,11 @@ final class NodePort implements Environment.Network {
 
     private static final int CONNECT_MILLIS = 1_000;
     private static final int CLOSE_MILLIS = 1_000;
-    private static final long RETRY_NANOS = 100_000_000L;
 
     /** A connection without an answer for this long is replaced. The machine at the other end may have vanished. */
     private static final long SILENCE_NANOS = 3_000_000_000L;
 
-    /** With more unsent bytes, messages are dropped. Netty's default is less than the longest entry. */
+    /** With more unsent bytes, calls fail. Netty's default is less than the longest entry. */
     private static final WriteBufferWaterMark BUFFERED = new WriteBufferWaterMark(MAX_BYTES / 2, MAX_BYTES);
 
     private static final Logger log = LoggerFactory.getLogger(NodePort.class);
@@ -91,7 +93,7 @@ final class NodePort implements Environment.Network {
     private final EventLoopGroup loop;
     private final @Nullable NodeTls tls;
     private final UnaryOperator<String> answers;
-    private final BiConsumer<String, Message> receiver;
+    private final Receiver receiver;
     private final ExecutorService helpers =
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
 
@@ -105,8 +107,13 @@ final class NodePort implements Environment.Network {
 
     // Confined to the event loop.
     private final Queue<Channel> strangers = new ArrayDeque<>();
-    private final Map<String, Channel> accepted = new HashMap<>();
     private final Map<Member, Link> links = new HashMap<>();
+    private long calls;
+
+    /** Gets the calls of members, on the event loop. Any thread may pass the answer on. */
+    interface Receiver {
+        void receive(String peer, byte[] request, Consumer<byte[]> answer);
+    }
 
     /**
      * Opens the port. <b>Blocks</b> until it is bound.
@@ -124,7 +131,7 @@ final class NodePort implements Environment.Network {
             EventLoopGroup loop,
             @Nullable NodeTls tls,
             UnaryOperator<String> answers,
-            BiConsumer<String, Message> receiver)
+            Receiver receiver)
             throws IOException {
         this.self = self;
         this.loop = loop;
@@ -152,6 +159,7 @@ final class NodePort implements Environment.Network {
                     bound.cause());
         }
         channels.add(bound.channel());
+        loop.scheduleWithFixedDelay(() -> links.values().forEach(Link::expire), 100, 100, TimeUnit.MILLISECONDS);
     }
 
     private static InetSocketAddress resolve(ServerAddress address) throws UnknownHostException {
@@ -213,6 +221,11 @@ final class NodePort implements Environment.Network {
         channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {(byte) kind}, content));
     }
 
+    private static void write(Channel channel, long number, byte[] content) {
+        ByteBuf frame = channel.alloc().ioBuffer(1 + Long.BYTES + content.length);
+        channel.writeAndFlush(frame.writeByte(MESSAGE).writeLong(number).writeBytes(content));
+    }
+
     private static byte[] rest(ByteBuf frame) {
         return ByteBufUtil.getBytes(frame);
     }
@@ -226,6 +239,7 @@ final class NodePort implements Environment.Network {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
             char kind = (char) frame.readByte();
+            long number = kind == MESSAGE ? frame.readLong() : 0;
             byte[] content = rest(frame);
             if (kind == QUESTION) {
                 String question = new String(content, UTF_8);
@@ -233,7 +247,7 @@ final class NodePort implements Environment.Network {
             } else if (kind == HELLO && !group.isEmpty()) {
                 greet(ctx, new String(content, UTF_8).split("\n", -1));
             } else if (kind == MESSAGE && !peer.isEmpty()) {
-                receiver.accept(peer, Message.decode(content));
+                receiver.receive(peer, content, answer -> write(ctx.channel(), number, answer));
             } else {
                 ctx.close();
             }
@@ -255,7 +269,6 @@ final class NodePort implements Environment.Network {
         private void greet(ChannelHandlerContext ctx, String[] hello) {
             if (hello.length == HELLO_PARTS && hello[0].equals(group) && hello[2].equals(self)) {
                 peer = hello[1];
-                accepted.put(peer, ctx.channel());
                 strangers.remove(ctx.channel());
             } else {
                 log.debug("Refused a node of another cluster, or one that expects another node at this address");
@@ -265,7 +278,6 @@ final class NodePort implements Environment.Network {
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
-            accepted.remove(peer, ctx.channel());
             strangers.remove(ctx.channel());
         }
 
@@ -284,84 +296,90 @@ final class NodePort implements Environment.Network {
         channel.close();
     }
 
-    /** Answers the last request of a member. Must be called on the event loop. */
-    @Override
-    public void answer(String peer, Message answer) {
-        Channel channel = accepted.get(peer);
-        if (channel != null) {
-            write(channel, MESSAGE, answer.encode());
-        }
-    }
-
     // ------------------------------------------------------------------------------------------ links to members
 
-    /** Sends a request to a member. Must be called on the event loop. */
-    @Override
-    public void send(Member to, Message request) {
-        links.computeIfAbsent(to, Link::new).send(request);
+    /** Calls a member. Calls are sent in the order in which they are made. The result completes on the event loop. */
+    void call(Member to, byte[] request, long millis, CompletableFuture<byte[]> result) {
+        Call call = new Call(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
+        // Also on the event loop itself: otherwise this call could overtake one of another thread.
+        loop.execute(() -> links.computeIfAbsent(to, Link::new).send(call));
     }
 
-    /** The connection on which this node sends its requests to a member. */
+    @SuppressWarnings("ArrayRecordComponent")
+    private record Call(byte[] request, long endNanos, CompletableFuture<byte[]> result) {}
+
+    /** The connection on which this node calls a member. */
     private final class Link {
         private final Member member;
+        private final Map<Long, Call> open = new LinkedHashMap<>();
         private @Nullable Channel channel;
-        private @Nullable Message latest;
         private boolean isConnecting;
-        private long triedNanos = System.nanoTime() - RETRY_NANOS;
         private long heardNanos;
 
         Link(Member member) {
             this.member = member;
         }
 
-        void send(Message request) {
-            long now = System.nanoTime();
-            Channel open = channel;
-            if (open != null && now - heardNanos > SILENCE_NANOS) {
-                open.close();
-                open = null;
-            }
-            channel = open;
-            if (open == null) {
-                latest = request;
-                open(now);
-            } else if (open.isWritable()) {
-                write(open, MESSAGE, request.encode());
-            }
-        }
-
-        private void open(long now) {
-            if (isConnecting || now - triedNanos < RETRY_NANOS) {
+        void send(Call call) {
+            Channel current = channel;
+            if (current != null && !current.isWritable()) {
+                call.result.completeExceptionally(new IOException(member.node() + " does not read"));
                 return;
             }
-            isConnecting = true;
-            triedNanos = now;
-            connect(member.address(), new Answers()).whenCompleteAsync(this::opened, loop);
+            if (open.isEmpty()) {
+                heardNanos = System.nanoTime();
+            }
+            open.put(++calls, call);
+            if (current != null) {
+                write(current, calls, call.request);
+            } else if (!isConnecting) {
+                isConnecting = true;
+                connect(member.address(), new Answers()).whenCompleteAsync(this::opened, loop);
+            }
         }
 
         private void opened(@Nullable Channel opened, @Nullable Throwable failure) {
             isConnecting = false;
-            Message first = latest;
-            if (opened != null && first != null) {
-                heardNanos = System.nanoTime();
-                channel = opened;
-                write(opened, HELLO, (group + "\n" + self + "\n" + member.peer()).getBytes(UTF_8));
-                write(opened, MESSAGE, first.encode());
+            if (opened == null || !opened.isActive()) {
+                lost();
+                return;
             }
+            channel = opened;
+            write(opened, HELLO, (group + "\n" + self + "\n" + member.peer()).getBytes(UTF_8));
+            open.forEach((number, call) -> write(opened, number, call.request));
+        }
+
+        private void lost() {
+            channel = null;
+            List<Call> unanswered = List.copyOf(open.values());
+            open.clear();
+            unanswered.forEach(call -> call.result.completeExceptionally(new IOException("no connection")));
+        }
+
+        void expire() {
+            long now = System.nanoTime();
+            if (channel != null && !open.isEmpty() && now - heardNanos > SILENCE_NANOS) {
+                channel.close();
+            }
+            List<Call> late = new ArrayList<>();
+            open.values().removeIf(call -> now - call.endNanos > 0 && late.add(call));
+            late.forEach(call -> call.result.completeExceptionally(new TimeoutException("no answer")));
         }
 
         private final class Answers extends SimpleChannelInboundHandler<ByteBuf> {
             @Override
             protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
                 heardNanos = System.nanoTime();
-                frame.skipBytes(1);
-                receiver.accept(member.peer(), Message.decode(rest(frame)));
+                Call call = open.remove(frame.skipBytes(1).readLong());
+                if (call != null) {
+                    call.result.complete(rest(frame));
+                }
             }
 
             @Override
             public void channelInactive(ChannelHandlerContext ctx) {
                 if (ctx.channel().equals(channel)) {
-                    channel = null;
+                    lost();
                 }
             }
 

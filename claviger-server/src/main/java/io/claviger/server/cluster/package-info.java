@@ -1,8 +1,8 @@
 /**
  * A server as a node of a cluster. Three to seven nodes keep the same log, and the leader answers all clients.
  *
- * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. The nodes agree on the log by
- * {@link io.claviger.server.raft.Raft}.
+ * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. The nodes agree on the log by SOFAJRaft,
+ * which no other package uses.
  *
  * <p>Internal; may change in any release.
  */

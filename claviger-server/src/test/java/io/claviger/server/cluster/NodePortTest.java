@@ -6,9 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.net.Transport;
-import io.claviger.server.raft.Member;
-import io.claviger.server.raft.Message;
-import io.claviger.server.raft.Message.TakeOver;
 import io.netty.channel.EventLoopGroup;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
@@ -17,8 +14,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -31,7 +27,6 @@ class NodePortTest {
     Path folder;
 
     private final EventLoopGroup loop = Transport.newLoops(1, "test");
-    private final BlockingQueue<Message> received = new LinkedBlockingQueue<>();
     private final ServerAddress address = freeAddress();
 
     NodePortTest() throws IOException {}
@@ -44,7 +39,12 @@ class NodePortTest {
 
     private NodePort open(String peer, ServerAddress at, @Nullable NodeTls tls) throws IOException {
         return new NodePort(
-                peer, at, loop, tls, question -> "answer to " + question, (sender, message) -> received.add(message));
+                peer,
+                at,
+                loop,
+                tls,
+                question -> "answer to " + question,
+                (sender, request, answer) -> answer.accept(request));
     }
 
     @AfterEach
@@ -52,16 +52,10 @@ class NodePortTest {
         loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
 
-    /** Sends a message until it arrives, or until the attempts are used up: 20 in a second. */
-    private boolean arrives(NodePort from, String to, long term, int attempts) throws InterruptedException {
-        for (int i = 0; i < attempts; i++) {
-            loop.execute(() -> from.send(new Member(to, address), new TakeOver(term)));
-            Message message = received.poll(50, TimeUnit.MILLISECONDS);
-            if (message != null && message.term() == term) {
-                return true;
-            }
-        }
-        return false;
+    private boolean arrives(NodePort from, String to) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        from.call(new Member(to, address), new byte[] {1}, 30_000, answer);
+        return answer.handle((echo, failure) -> failure == null).join();
     }
 
     @Test
@@ -70,8 +64,8 @@ class NodePortTest {
         NodePort other = open("b-1", freeAddress(), null);
         node.join("group");
         other.join("group");
-        assertThat(arrives(other, "a-0", 1, 10)).isFalse();
-        assertThat(arrives(other, "a-1", 2, 200)).isTrue();
+        assertThat(arrives(other, "a-0")).isFalse();
+        assertThat(arrives(other, "a-1")).isTrue();
     }
 
     @Test
@@ -79,9 +73,9 @@ class NodePortTest {
         NodePort node = open("a-1", address, null);
         NodePort other = open("b-1", freeAddress(), null);
         other.join("other group");
-        assertThat(arrives(other, "a-1", 1, 10)).isFalse();
+        assertThat(arrives(other, "a-1")).isFalse();
         node.join("group");
-        assertThat(arrives(other, "a-1", 2, 10)).isFalse();
+        assertThat(arrives(other, "a-1")).isFalse();
     }
 
     @Test

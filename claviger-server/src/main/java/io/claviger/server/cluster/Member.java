@@ -1,4 +1,4 @@
-package io.claviger.server.raft;
+package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 
@@ -8,9 +8,9 @@ import io.claviger.ServerAddress;
  * @param peer the id of the member. It begins with the name of the node, and is new with each new data directory
  * @param address the address at which other nodes reach the member
  */
-public record Member(String peer, ServerAddress address) {
+record Member(String peer, ServerAddress address) {
     /** Returns the name of the node. */
-    public String node() {
+    String node() {
         return peer.substring(0, peer.indexOf('-'));
     }
 }

@@ -1,4 +1,0 @@
-@NullMarked
-package io.claviger.server.raft;
-
-import org.jspecify.annotations.NullMarked;
