@@ -329,6 +329,19 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * Raises the newest token and the newest index to a number, unless they are greater. Later tokens and versions are
+     * greater than it, including those of waiters that this step grants. Otherwise it is a {@link Tick}.
+     *
+     * @param floor the number. Above {@link Limits#MAX_FLOOR}, nothing is raised
+     */
+    record RaiseCounters(long floor) implements NodeCommand {
+        @Override
+        public Event.Reply applyTo(Step step) {
+            return step.tick();
+        }
+    }
+
     /** Has no effect of its own. Like every command, it first ends everything that has expired. */
     record Tick() implements NodeCommand {
         @Override

@@ -10,6 +10,7 @@ import io.claviger.engine.Command.HandOff;
 import io.claviger.engine.Command.LimitMemory;
 import io.claviger.engine.Command.OpenSession;
 import io.claviger.engine.Command.PutRecord;
+import io.claviger.engine.Command.RaiseCounters;
 import io.claviger.engine.Command.Release;
 import io.claviger.engine.Command.Renew;
 import io.claviger.engine.Command.RenewSession;
@@ -51,6 +52,7 @@ public final class CommandCodec {
     private static final int DELETE_RECORD = 14;
     private static final int DETACH_SESSION = 15;
     private static final int LIMIT_MEMORY = 16;
+    private static final int RAISE_COUNTERS = 17;
 
     private CommandCodec() {}
 
@@ -157,6 +159,9 @@ public final class CommandCodec {
             out.writeByte(LIMIT_MEMORY);
             out.writeNumber(limit.recordBytes());
             out.writeNumber(limit.allBytes());
+        } else if (command instanceof RaiseCounters raise) {
+            out.writeByte(RAISE_COUNTERS);
+            out.writeNumber(raise.floor());
         } else if (command instanceof Tick) {
             out.writeByte(TICK);
         } else {
@@ -244,6 +249,7 @@ public final class CommandCodec {
                         in.readNumber(),
                         in.readEnum(Urgency.values()));
             case LIMIT_MEMORY -> new LimitMemory(in.readNumber(), in.readNumber());
+            case RAISE_COUNTERS -> new RaiseCounters(in.readNumber());
             case TICK -> new Tick();
             case HAND_OFF -> new HandOff(origin, in.readKey(), in.readKey(), in.readNumber());
             case ADOPT ->

@@ -75,6 +75,12 @@ public final class Limits {
      */
     public static final long MAX_NUMBER = 1L << 53;
 
+    /**
+     * The greatest number to which {@link Command.RaiseCounters} raises tokens and indices. It leaves 2^50 of them, so
+     * that a wrong clock cannot use them up. In microseconds since 1970, it is in the year 2219.
+     */
+    public static final long MAX_FLOOR = MAX_NUMBER - (1L << 50);
+
     /** The capacity of a reader-writer lock: a reader takes one permit, a writer takes all. */
     public static final int READ_WRITE_CAPACITY = Integer.MAX_VALUE;
 

@@ -34,8 +34,9 @@ import java.util.function.Consumer;
  */
 public final class LockMachine {
     /**
-     * The format version of commands, events and snapshots. Every change in the results or the stored data of
-     * {@link #apply} needs a new version, even a bug fix. Otherwise a log from an older version would change its meaning.
+     * The format version of clients' commands, of events and of snapshots. Every change in the results or the stored
+     * data of {@link #apply} needs a new version, even a bug fix. Otherwise a log from an older version would change its
+     * meaning. A new {@link Command.NodeCommand} appears only in logs, so it needs a new format of the data directory.
      */
     public static final int LEVEL = 1;
 

@@ -92,6 +92,13 @@ final class MachineState {
         shownNanos = nowNanos;
     }
 
+    void raiseCounters(long floor) {
+        if (floor <= Limits.MAX_FLOOR) {
+            lastIndex = Math.max(lastIndex, floor);
+            lastToken = Math.max(lastToken, floor);
+        }
+    }
+
     /** Returns whether the memory limit allows new data of this size. */
     boolean hasRoomFor(long more) {
         return bytes + records.bytes() + more <= maxBytes;

@@ -41,6 +41,10 @@ final class Step {
 
     /** Applies the command and grants the permits that became free. Returns the reply, followed by the notifications. */
     List<Event> run(Command command) {
+        if (command instanceof Command.RaiseCounters raise) {
+            // Before the expiry, which can grant tokens.
+            state.raiseCounters(raise.floor());
+        }
         if (state.deadlines.nextNanos() <= state.nowNanos) {
             // Expiry comes first, so that a late renewal cannot revive a lease, and a new request can get its permits.
             expireDue();

@@ -41,6 +41,7 @@ class CodecTest {
             new Command.DeleteRecord(ORIGIN, "a", Command.ANY_VERSION, Optional.empty()),
             new Command.DetachSession(-7, 8),
             new Command.LimitMemory(1L << 40, -3),
+            new Command.RaiseCounters(1L << 51),
             new Command.Tick());
 
     private static Bytes bytes(int... values) {

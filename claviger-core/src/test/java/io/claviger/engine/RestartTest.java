@@ -103,6 +103,40 @@ class RestartTest {
     }
 
     @Test
+    void S3_K1_tokensAndVersionsContinueAboveTheirFloor_andNeverGoBack() {
+        bench.open(1, TTL);
+        bench.apply(new Command.RaiseCounters(5_000));
+        assertThat(put("a", Duration.ZERO)).isEqualTo(new Event.RecordPut(1, 5_001));
+        assertThat(Bench.token(bench.acquire(1, "a", 10))).isEqualTo(5_001);
+        bench.restart();
+        bench.apply(new Command.RaiseCounters(4_000));
+        assertThat(put("a", Duration.ZERO)).isEqualTo(new Event.RecordPut(1, 5_004));
+        assertThat(Bench.token(bench.acquire(1, "b", 11))).isEqualTo(5_002);
+    }
+
+    @Test
+    void S3_aLeaseThatExpiresInTheStepOfTheRaise_isFollowedByARaisedToken() {
+        bench.open(1, TTL);
+        bench.acquire(1, "a", 10, 1, 1, Duration.ofSeconds(1), Waiting.QUEUE);
+        bench.acquire(1, "a", 11);
+        bench.advance(Duration.ofSeconds(2));
+        bench.apply(new Command.RaiseCounters(5_000));
+        assertThat(bench.notices())
+                .filteredOn(Event.Granted.class::isInstance)
+                .extracting(granted -> ((Event.Granted) granted).token())
+                .containsExactly(5_001L);
+    }
+
+    @Test
+    void aFloorCannotUseUpTheTokens() {
+        bench.open(1, TTL);
+        bench.apply(new Command.RaiseCounters(Limits.MAX_FLOOR + 1));
+        assertThat(Bench.token(bench.acquire(1, "a", 10))).isEqualTo(Bench.START + 1);
+        bench.apply(new Command.RaiseCounters(Limits.MAX_FLOOR));
+        assertThat(Bench.token(bench.acquire(1, "b", 11))).isEqualTo(Limits.MAX_FLOOR + 1);
+    }
+
+    @Test
     void recordsMayTakeAsMuchAsTheNewestLimitAllows() {
         bench.open(1, TTL);
         assertThat(put("a", Duration.ZERO)).isInstanceOf(Event.RecordPut.class);

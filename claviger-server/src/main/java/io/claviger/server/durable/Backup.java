@@ -149,7 +149,8 @@ public final class Backup {
             throw new IOException("the clock of this machine is earlier than the backup, which is of " + made
                     + ". Set the clock first: tokens must not go back");
         }
-        LockMachine restored = LockMachine.withRecordsOf(machine, wallMillis * 1000, new SecureRandom().nextLong());
+        long start = new CounterFloor(wallMillis).start();
+        LockMachine restored = LockMachine.withRecordsOf(machine, start, new SecureRandom().nextLong());
         FileLog.create(directory, log -> {
             // If the log fails, its first entries fail too.
             log.start(new LoggedState(failed -> {}));

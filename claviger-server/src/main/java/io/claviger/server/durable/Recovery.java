@@ -52,8 +52,10 @@ public final class Recovery {
             throws IOException {
         FileLog log = FileLog.open(directory);
         try {
-            ReplicatedSequencer started =
-                    start(executor, executor::inEventLoop, new EventLoopTime(executor), log, keptLease, halt, observer);
+            LoggedState state = new LoggedState(halt);
+            log.start(state);
+            log.upgradeFormat();
+            ReplicatedSequencer started = lead(executor, log, state, new Takeover(Duration.ZERO, keptLease), observer);
             var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, StateCopy::new);
             return started;
         } catch (IOException | RuntimeException | Error failed) {
@@ -94,8 +96,8 @@ public final class Recovery {
     public record Takeover(Duration connectionsEndAfter, Duration keptLease) {}
 
     /**
-     * Begins to apply commands to the state of a log to which this server may append. <b>Blocks</b> until an empty log
-     * has an initial state.
+     * Begins to apply commands to the state of a log to which this server may append. The first command raises
+     * tokens and versions to the wall clock. <b>Blocks</b> until an empty log has an initial state.
      *
      * @throws IOException if the log cannot be written
      */
@@ -123,7 +125,10 @@ public final class Recovery {
                 state.halt(),
                 machine,
                 Runtime.getRuntime().maxMemory());
+        Command raise = new CounterFloor(time.wallMillis()).raise(machine);
         state.leadBy(leading);
+        // The log keeps the order of the commands, so nothing is granted before this one.
+        var unused = leading.submit(raise);
         loop.execute(() -> leading.takeOver(limits, takeover.connectionsEndAfter(), takeover.keptLease()));
         return leading;
     }
@@ -151,10 +156,10 @@ public final class Recovery {
                 before.isEmpty() ? newMachine(System.currentTimeMillis()) : Objects.requireNonNull(before.machine()));
     }
 
-    private static LockMachine newMachine(long wallMillis) {
+    private static LockMachine newMachine(long wallMillis) throws IOException {
         Command.LimitMemory limits =
                 VolatileSequencer.limits(Runtime.getRuntime().maxMemory());
-        long start = Math.max(1, wallMillis * 1000);
+        long start = new CounterFloor(wallMillis).start();
         return new LockMachine(start, new SecureRandom().nextLong(), limits.recordBytes(), limits.allBytes());
     }
 

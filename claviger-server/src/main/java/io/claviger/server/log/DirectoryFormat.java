@@ -16,7 +16,11 @@ import java.util.Properties;
 final class DirectoryFormat {
     private static final String FILE = "claviger.properties";
     private static final String FORMAT = "format";
-    private static final String VERSION = "1";
+
+    /** The format that is written. The log of format 1 has no command that raises the counters. */
+    private static final String VERSION = "2";
+
+    private static final List<String> READABLE = List.of("1", VERSION);
     private static final String NODE = "node";
 
     /** Stands in the place of the version until a restore is complete. */
@@ -57,6 +61,13 @@ final class DirectoryFormat {
         write(disk, directory, VERSION + "\n" + NODE + "=" + node + "\npeer=" + peer + "\ngroup=" + group);
     }
 
+    /** Gives the directory of a single server the newest format, so that older versions of Claviger refuse it. */
+    static void upgradeSingleServer(Disk disk, Path directory) throws IOException {
+        if (!VERSION.equals(properties(disk, directory).getProperty(FORMAT))) {
+            write(disk, directory, VERSION);
+        }
+    }
+
     /** Marks a directory as incomplete. Until {@link #complete}, no server accepts it. */
     static void beginRestore(Disk disk, Path directory) throws IOException {
         write(disk, directory, RESTORING);
@@ -86,9 +97,10 @@ final class DirectoryFormat {
             throw new ExplainedException(
                     file.getParent() + " contains an incomplete restore. Delete its files, and restore again.");
         }
-        if (!format.equals(VERSION)) {
+        if (!READABLE.contains(format)) {
             throw new ExplainedException(
-                    file + ": the format is " + format + ", but this version of Claviger reads only format " + VERSION
+                    file + ": the format is " + format + ", but this version of Claviger reads only formats "
+                            + String.join(" and ", READABLE)
                             + ". Start the version that wrote the directory.");
         }
         return properties;

@@ -206,6 +206,11 @@ public final class FileLog implements ReplicatedLog {
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
     }
 
+    /** Marks the directory with the newest format, durably. Call it before appending what older versions cannot read. */
+    public void upgradeFormat() throws IOException {
+        DirectoryFormat.upgradeSingleServer(disk, directory);
+    }
+
     @Override
     public CompletionStage<Void> append(byte[] entry) {
         if (entry.length > MAX_ENTRY_BYTES) {

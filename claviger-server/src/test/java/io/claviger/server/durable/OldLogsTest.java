@@ -89,7 +89,7 @@ class OldLogsTest {
         OwnerKey ticket = new OwnerKey(8, random.nextInt(3));
         String name = "name" + random.nextInt(3);
         String record = "record" + random.nextInt(3);
-        return switch (random.nextInt(20)) {
+        return switch (random.nextInt(21)) {
             case 0, 1, 2 -> open(session, random);
             case 3 -> new Command.AttachSession(session, new OwnerKey(session, 0), 1);
             case 4 -> new Command.RenewSession(origin);
@@ -112,6 +112,7 @@ class OldLogsTest {
                         Optional.empty());
             case 15 -> new Command.DeleteRecord(origin, record, Command.ANY_VERSION, Optional.empty());
             case 16 -> new Command.LimitMemory(1L << 20, 1L << 40);
+            case 17 -> new Command.RaiseCounters(1_000L + random.nextInt(100_000));
             default ->
                 new Command.Acquire(
                         origin,

@@ -124,10 +124,10 @@ class FileLogTest {
         SimulatedServer.start(disk);
         disk.replace(
                 SimulatedServer.DIRECTORY.resolve("claviger.properties"),
-                "format=2\n".getBytes(StandardCharsets.ISO_8859_1));
+                "format=3\n".getBytes(StandardCharsets.ISO_8859_1));
         assertThatIOException()
                 .isThrownBy(() -> SimulatedServer.start(disk))
-                .withMessageContaining("the format is 2")
+                .withMessageContaining("the format is 3")
                 .withMessageContaining("Start the version that wrote the directory");
     }
 
