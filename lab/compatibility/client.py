@@ -35,8 +35,12 @@ class Client:
                 self.answers.put((kind, words))
         self.answers.put(("failed", ["the client has ended"]))
 
-    def __call__(self, *call: object) -> list[str]:
+    def send(self, *call: object) -> None:
+        """Sends a call that will get no answer."""
         print(*call, sep="\t", file=self.calls, flush=True)
+
+    def __call__(self, *call: object) -> list[str]:
+        self.send(*call)
         try:
             kind, words = self.answers.get(timeout=PATIENCE)
         except queue.Empty:

@@ -10,6 +10,7 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, NamedTuple, Optional, TypeVar
 from xml.etree import ElementTree
@@ -68,7 +69,8 @@ def distribution() -> Path:
 
 class Place:
     """A temporary folder, and the processes that were started in it. It uses ten ports from `port` on:
-    three for the nodes of each of two clusters, three for clients, and one for the emulator of DynamoDB."""
+    three for the nodes of each of two clusters, three for clients, and one for the emulator of DynamoDB.
+    A fourth node takes the next port of each kind."""
 
     def __init__(self, dist: Path, port: int = 0) -> None:
         require((dist / "bin/claviger").exists(), f"{dist} is not a distribution: it has no bin/claviger")
@@ -144,6 +146,10 @@ class Place:
     def serve_node(self, folder: Path, members: dict[str, str], name: str, java: str = "") -> Process:
         cluster = ",".join(f"{node}={address}" for node, address in members.items())
         return self.serve(folder / name, "--node", name, "--cluster", cluster, node=list(members).index(name), java=java)
+
+    def serve_nodes(self, folder: Path, members: dict[str, str], names: Sequence[str]) -> None:
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(lambda name: self.serve_node(folder, members, name), names))
 
     def leader(self, url: str, followers: int) -> str:
         """Waits until a node leads and so many follow. Returns the name of the leader."""
