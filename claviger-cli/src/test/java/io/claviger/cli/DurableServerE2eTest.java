@@ -72,13 +72,17 @@ class DurableServerE2eTest {
 
     @Test
     @Tag("full")
-    void L3_textClientsLoseTheirLocksAtARestart() throws Exception {
+    void S18_L3_locksOfTextClientsAreFreeSomeTimeAfterARestart() throws Exception {
         try (Program first = serve().awaitOut("ready")) {
             assertThat(Program.ask(port, "lock,name:a,half-close:keep")).startsWith("ok");
             first.signal("KILL");
         }
         try (Program second = serve().awaitOut("ready")) {
-            assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
+            assertThat(Program.ask(port, "lock,name:a")).startsWith("not-granted");
+            assertThat(claviger("run", "--wait", "40s", "a", "--", "true")
+                            .await()
+                            .status())
+                    .isZero();
             assertThat(second.terminate().status()).isZero();
         }
     }

@@ -258,7 +258,7 @@ class ClusterE2eTest {
     }
 
     @Test
-    void L3_textClientsLoseTheirLocksFiveSecondsAfterTheirLeader() throws Exception {
+    void S18_L3_locksOfTextClientsAreFreeTwentySecondsAfterTheirLeaderHasStopped() throws Exception {
         for (String name : NAMES) {
             start(name);
         }
@@ -273,7 +273,8 @@ class ClusterE2eTest {
             stop("a");
             try (Lease next = client.lock("nightly").acquire()) {
                 assertThat(next.isValid()).isTrue();
-                assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(Duration.ofSeconds(12));
+                assertThat(Duration.ofNanos(System.nanoTime() - begin))
+                        .isBetween(Duration.ofSeconds(20), Duration.ofSeconds(40));
             }
         }
     }

@@ -115,6 +115,7 @@ final class Fronts implements Service {
 
     @Override
     public void close(long stepMillis) {
+        sequencer.keepSessions();
         LocalSocket opened = socket;
         if (opened != null) {
             opened.close();

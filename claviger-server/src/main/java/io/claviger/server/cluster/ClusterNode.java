@@ -30,9 +30,6 @@ import org.slf4j.LoggerFactory;
  * thread, in the order of the elections.
  */
 public final class ClusterNode implements Closeable {
-    /** When the sessions end that depended on connections to the former leader: after 5 s. */
-    static final Duration FORMER_CONNECTIONS = Duration.ofSeconds(5);
-
     private static final long RETRY_MILLIS = 300;
     private static final long WATCH_MILLIS = 500;
 
@@ -83,7 +80,7 @@ public final class ClusterNode implements Closeable {
      * @param path the data directory
      * @param ports returns this server's addresses for clients, such as {@code text=10.0.0.1:7654}
      * @param keptLease the lease that some grants get after a change of the leader, see
-     *     {@link Recovery.Takeover}
+     *     {@link Recovery#lead}
      * @param machineLoop the thread on which commands are applied while this server leads
      * @param history records what the engine does while this server leads
      * @param halt ends the process. Called when the disk or the engine has failed
@@ -180,8 +177,7 @@ public final class ClusterNode implements Closeable {
             }
             entries.settle();
             log.info("This node leads the cluster");
-            Recovery.Takeover takeover = new Recovery.Takeover(FORMER_CONNECTIONS, keptLease);
-            roles.lead(Recovery.lead(machineLoop, entries, state, takeover, history), membership);
+            roles.lead(Recovery.lead(machineLoop, entries, state, keptLease, history), membership);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
             entries.passLeadershipOn();

@@ -55,7 +55,7 @@ public final class Recovery {
             LoggedState state = new LoggedState(halt);
             log.start(state);
             log.upgradeFormat();
-            ReplicatedSequencer started = lead(executor, log, state, new Takeover(Duration.ZERO, keptLease), observer);
+            ReplicatedSequencer started = lead(executor, log, state, keptLease, observer);
             var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, StateCopy::new);
             return started;
         } catch (IOException | RuntimeException | Error failed) {
@@ -84,21 +84,14 @@ public final class Recovery {
             throws IOException {
         LoggedState state = new LoggedState(halt);
         log.start(state);
-        return lead(loop, isOnLoop, time, log, state, new Takeover(Duration.ZERO, keptLease), observer);
+        return lead(loop, isOnLoop, time, log, state, keptLease, observer);
     }
-
-    /**
-     * How a server treats the sessions that were opened before it began to apply commands.
-     *
-     * @param connectionsEndAfter after this time, sessions end if their clients cannot reconnect
-     * @param keptLease the lease for the grants of {@link SessionKind#KEPT} sessions, whose clients cannot reconnect either
-     */
-    public record Takeover(Duration connectionsEndAfter, Duration keptLease) {}
 
     /**
      * Begins to apply commands to the state of a log to which this server may append. The first command raises
      * tokens and versions to the wall clock. <b>Blocks</b> until an empty log has an initial state.
      *
+     * @param keptLease the lease for the grants of {@link SessionKind#KEPT} sessions that have none
      * @throws IOException if the log cannot be written
      */
     public static ReplicatedSequencer lead(
@@ -107,7 +100,7 @@ public final class Recovery {
             TimeSource time,
             ReplicatedLog log,
             LoggedState state,
-            Takeover takeover,
+            Duration keptLease,
             EngineObserver observer)
             throws IOException {
         Command.LimitMemory limits =
@@ -129,15 +122,15 @@ public final class Recovery {
         state.leadBy(leading);
         // The log keeps the order of the commands, so nothing is granted before this one.
         var unused = leading.submit(raise);
-        loop.execute(() -> leading.takeOver(limits, takeover.connectionsEndAfter(), takeover.keptLease()));
+        loop.execute(() -> leading.takeOver(limits, keptLease));
         return leading;
     }
 
     /** Like the other method, on an event loop of Netty. */
     public static ReplicatedSequencer lead(
-            EventExecutor executor, ReplicatedLog log, LoggedState state, Takeover takeover, EngineObserver observer)
+            EventExecutor executor, ReplicatedLog log, LoggedState state, Duration keptLease, EngineObserver observer)
             throws IOException {
-        return lead(executor, executor::inEventLoop, new EventLoopTime(executor), log, state, takeover, observer);
+        return lead(executor, executor::inEventLoop, new EventLoopTime(executor), log, state, keptLease, observer);
     }
 
     /**

@@ -5,10 +5,7 @@ import io.claviger.engine.CommandCodec;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.engine.Origin;
 import io.claviger.engine.Rejection;
-import io.claviger.engine.SessionKind;
-import io.claviger.engine.SessionView;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.MachineClock;
@@ -97,6 +94,7 @@ public final class ReplicatedSequencer implements Sequencer {
 
     private TimeSource.@Nullable Timer timer;
     private long timerNanos = Long.MAX_VALUE;
+    private boolean keepsSessions;
     private boolean closed;
 
     ReplicatedSequencer(
@@ -121,30 +119,13 @@ public final class ReplicatedSequencer implements Sequencer {
      * Sets the memory limits of this server, and ends or detaches the sessions whose clients cannot reconnect. Called
      * once, on the event loop.
      */
-    void takeOver(Command.LimitMemory limits, Duration connectionsEndAfter, Duration keptLease) {
+    void takeOver(Command.LimitMemory limits, Duration keptLease) {
         if (!machine.limits().equals(limits)) {
             submit(limits);
         }
-        List<SessionView> older = machine.sessions();
-        long delayNanos = connectionsEndAfter.toNanos();
-        if (delayNanos == 0) {
-            endLeftBehind(older, keptLease);
-        } else {
-            time.schedule(() -> endLeftBehind(older, keptLease), delayNanos);
-        }
+        new FormerSessions(this, machine, time, () -> closed).takeOver(keptLease);
         armTimer(machine.nowNanos());
         beat();
-    }
-
-    /** Ends the sessions whose clients cannot continue on a new connection. */
-    private void endLeftBehind(List<SessionView> sessions, Duration keptLease) {
-        for (SessionView session : sessions) {
-            if (session.kind() == SessionKind.CONNECTION) {
-                submit(new Command.EndSession(Origin.unnumbered(session.id())));
-            } else if (session.kind() == SessionKind.KEPT) {
-                submit(new Command.DetachSession(session.id(), keptLease.toNanos()));
-            }
-        }
     }
 
     /** Returns the machine time for the next entry. Thread-safe. */
@@ -209,6 +190,13 @@ public final class ReplicatedSequencer implements Sequencer {
         }
         if (waiting.shutsOut(command, machine)) {
             reply.completeExceptionally(new RejectedExecutionException("too many commands wait for the disk"));
+            return;
+        }
+        if (keepsSessions
+                && command instanceof Command.EndSession
+                && command.origin().sequence() == 0) {
+            // A client that ends its own session numbers the command.
+            refuse(command, Rejection.NO_STORAGE, reply);
             return;
         }
         int bytes = CommandBytes.of(command);
@@ -476,6 +464,11 @@ public final class ReplicatedSequencer implements Sequencer {
     @Override
     public void unsubscribe(long session) {
         run(() -> observers.remove(session));
+    }
+
+    @Override
+    public void keepSessions() {
+        run(() -> keepsSessions = true);
     }
 
     /**

@@ -72,6 +72,11 @@ public final class MeasuredSequencer implements Sequencer {
     }
 
     @Override
+    public void keepSessions() {
+        sequencer.keepSessions();
+    }
+
+    @Override
     public void close() {
         sequencer.close();
     }

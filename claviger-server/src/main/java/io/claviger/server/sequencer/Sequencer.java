@@ -67,6 +67,12 @@ public interface Sequencer extends AutoCloseable {
      */
     <T> CompletionStage<T> query(Function<LockMachine, T> question);
 
+    /**
+     * Called before the server closes its connections. If the state outlives this server, the end of a connection no
+     * longer ends its session. The next server ends it when its client cannot rely on its grants any more (S17, S18).
+     */
+    default void keepSessions() {}
+
     /** Rejects all further commands. Closing twice is harmless. */
     @Override
     void close();

@@ -6,6 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.net.LogText;
+import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.text.Request.Form;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -268,23 +269,36 @@ final class SingleLockHandler implements LineHandler {
 
     private void keepAlive() {
         TextSession open = session;
-        if (open == null || asked == null || asked.leaseNanos() == 0) {
-            connection.answer(ALIVE);
+        if (open == null || asked == null) {
             return;
         }
         state = State.RENEWING;
-        open.submit(new Command.Renew(open.origin(), key, 0), reply -> {
-            if (state != State.RENEWING) {
-                return;
-            }
-            if (reply instanceof Event.Renewed) {
-                state = State.HOLDING;
-                connection.answer(ALIVE);
-                connection.resume();
-            } else {
-                finish(NOT_HELD);
-            }
-        });
+        if (asked.leaseNanos() != 0) {
+            open.submit(new Command.Renew(open.origin(), key, 0), reply -> keptAlive(reply instanceof Event.Renewed));
+            return;
+        }
+        // A query writes nothing, but a former leader cannot answer it (S18).
+        OwnerKey held = key;
+        Sequencer.pass(
+                connection
+                        .front()
+                        .sequencer()
+                        .query(machine -> machine.isHeld(open.origin().session(), held)),
+                isHeld -> connection.onLoop(() -> keptAlive(isHeld)),
+                failure -> connection.onLoop(() -> connection.drop("the server did not answer a query")));
+    }
+
+    private void keptAlive(boolean isHeld) {
+        if (state != State.RENEWING) {
+            return;
+        }
+        if (isHeld) {
+            state = State.HOLDING;
+            connection.answer(ALIVE);
+            connection.resume();
+        } else {
+            finish(NOT_HELD);
+        }
     }
 
     private void notice(Event.Notice notice) {
