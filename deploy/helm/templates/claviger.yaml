@@ -3,6 +3,17 @@
 {{- if has (int .Values.nodes) (list 1 3 5 7) | not }}
 {{- fail (printf "nodes is %v. A cluster has 3, 5 or 7 nodes, and a single server is 1" .Values.nodes) }}
 {{- end }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $running := int .spec.replicas }}
+{{- $nodes := int $.Values.nodes }}
+{{- if and (gt $running 0) (ne $running $nodes) }}
+{{- if or (eq $running 1) (eq $nodes 1) }}
+{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/install.md" $nodes $running) }}
+{{- else if ne (int $.Values.resizeFrom) $running }}
+{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/install.md" $nodes $running $running) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- $members := list }}
 {{- range $i := until (ternary (int .Values.nodes) 0 $cluster) }}
 {{- $members = append $members (printf "n%d=%s-%d" $i $name $i) }}
@@ -76,6 +87,9 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- if $cluster }}
+      terminationGracePeriodSeconds: {{ .Values.stopWaitSeconds }}
+      {{- end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -118,6 +132,16 @@ spec:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             {{- end }}
+          {{- if $cluster }}
+          # An update does not ask the disruption budget. So a node goes on while the majority needs it.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - bash
+                  - -c
+                  - {{ printf "set -- stop \"n$NUMBER\"\n%s" (include "claviger.checkNodes" (dict "root" . "host" (printf "%s-$NUMBER" $name))) | quote }}
+          {{- end }}
           # A server is ready when it can answer clients, by itself or through the leader. There is no liveness probe: a
           # server that cannot go on ends, and a restart does not help one that waits for the majority.
           # /health/ready would take a full server out of the service, and its holders could neither renew nor release.
