@@ -111,7 +111,7 @@ final class RaftLog implements ReplicatedLog {
         this.replica = replica;
         this.elections = elections;
         try {
-            FormerJournal.convert(directory, replica);
+            FormerJournal.convert(directory);
             this.storage =
                     new JournalStorage(directory.resolve(FormerJournal.ENGINE).resolve("journal"), replica);
         } catch (DamagedLogException | CorruptDataException damaged) {

@@ -3,15 +3,12 @@ package io.claviger.server.log;
 import io.claviger.server.log.ReplicatedLog.State;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * The data directory of a node of a cluster. It decides to which group the node belongs, whatever the options say. A
@@ -91,20 +88,10 @@ public final class ClusterDirectory implements Closeable {
     public Path log() throws IOException {
         Path log = directory.resolve("cluster");
         if (group().isEmpty()) {
-            delete(log);
+            disk.deleteTree(log);
         }
         disk.createDirectory(log);
         return log;
-    }
-
-    private static void delete(Path path) throws IOException {
-        if (Files.exists(path)) {
-            try (Stream<Path> all = Files.walk(path)) {
-                for (Path each : all.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(each);
-                }
-            }
-        }
     }
 
     /** Returns whether the directory has the data of a single server, which has not become a cluster yet. */
@@ -120,7 +107,7 @@ public final class ClusterDirectory implements Closeable {
     /** Deletes the data of a single server, because the cluster has it now. */
     public void deleteDataOfOneServer() throws IOException {
         for (String name : List.of(FileLog.LOG, FileLog.SNAPSHOT, DiskSpace.RESERVE)) {
-            delete(directory.resolve(name));
+            disk.deleteTree(directory.resolve(name));
         }
     }
 

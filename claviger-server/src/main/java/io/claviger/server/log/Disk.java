@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SeekableByteChannel;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -44,8 +45,20 @@ interface Disk {
     /** Renames a file. Replaces an existing file with the new name. */
     void rename(Path from, Path to) throws IOException;
 
-    /** Deletes a file. Returns false if it does not exist. */
+    /** Deletes a file or an empty directory. Returns false if it does not exist. */
     boolean delete(Path file) throws IOException;
+
+    /** Deletes a file, or a directory with its content. Does nothing if it does not exist. */
+    default void deleteTree(Path path) throws IOException {
+        try {
+            delete(path);
+        } catch (DirectoryNotEmptyException notEmpty) {
+            for (String name : list(path)) {
+                deleteTree(path.resolve(name));
+            }
+            delete(path);
+        }
+    }
 
     /** Makes the changes of a directory durable: new, renamed and deleted files. */
     void syncDirectory(Path directory) throws IOException;

@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.channels.SeekableByteChannel;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -89,7 +90,9 @@ final class SimulatedDisk implements Disk {
 
     @Override
     public void createDirectory(Path directory) {
-        directories.computeIfAbsent(directory, created -> new ArrayDeque<>(List.of(new TreeMap<>())));
+        for (Path each = directory; each != null; each = each.getParent()) {
+            directories.computeIfAbsent(each, created -> new ArrayDeque<>(List.of(new TreeMap<>())));
+        }
     }
 
     @Override
@@ -149,6 +152,14 @@ final class SimulatedDisk implements Disk {
 
     @Override
     public boolean delete(Path file) throws IOException {
+        if (directories.containsKey(file)) {
+            if (!list(file).isEmpty()) {
+                throw new DirectoryNotEmptyException(file.toString());
+            }
+            change();
+            directories.remove(file);
+            return true;
+        }
         boolean exists = names(file).containsKey(file);
         if (exists) {
             changeNames(file, names -> names.remove(file));
