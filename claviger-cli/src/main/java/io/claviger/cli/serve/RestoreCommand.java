@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 @Command(
         name = "restore",
         header = {
-            "Create the data directory of a new server from a backup.",
+            "Create the data directory of a new server or cluster from a backup.",
             "",
             "  claviger restore /backups/claviger-2026-12-01 && claviger serve",
             ""
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
         usage = "claviger restore [options] FILE",
         description = {
             "The old server must have stopped. The command waits until none of its clients can hold a lock any more.",
-            "It restores records, never locks."
+            "It restores records, never locks. For a cluster, stop all old nodes, and restore on one node only."
         },
         footer = "Exit status: 0 done, 1 a file cannot be used.")
 public final class RestoreCommand extends DataCommand {
@@ -57,6 +57,7 @@ public final class RestoreCommand extends DataCommand {
         String option = dataDir.isPresent() ? " --data-dir " + ShellWords.word(directory.toString()) : "";
         out().println("restored " + LockWords.counted(backup.records(), "record") + " of " + backup.made() + " to "
                 + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
+        out().println("For a cluster, add --node and --cluster, and start the other nodes with empty data directories");
         return 0;
     }
 

@@ -42,21 +42,33 @@ public final class Backup {
     }
 
     /**
-     * Copies the state of a data directory, even while a server uses it. <b>Blocks.</b>
+     * Copies the state of a single server's data directory, even while the server uses it. <b>Blocks.</b>
      *
      * @throws IOException if the directory cannot be read
      */
     public static Backup of(Path directory) throws IOException {
-        DatedCopy copy = FileLog.copy(directory, DatedCopy::new);
-        LockMachine machine = copy.machine();
+        Instant begun = Instant.now();
+        try {
+            return of(directory, FileLog.copy(directory, StateCopy::new), begun);
+        } catch (CorruptDataException | IllegalStateException unreadable) {
+            throw new IOException(
+                    directory + " is damaged, or is not the data directory itself: " + unreadable.getMessage(),
+                    unreadable);
+        }
+    }
+
+    /**
+     * Returns the backup of a state that was read from a data directory.
+     *
+     * @param begun when the reading began
+     * @throws IOException if the state is empty
+     */
+    public static Backup of(Path directory, StateCopy state, Instant begun) throws IOException {
+        LockMachine machine = state.machine();
         if (machine == null) {
             throw new IOException(directory + " has no data yet");
         }
-        return new Backup(copy.begun, machine);
-    }
-
-    private static final class DatedCopy extends StateCopy {
-        private final Instant begun = Instant.now();
+        return new Backup(begun, machine);
     }
 
     /**
@@ -65,6 +77,10 @@ public final class Backup {
      * @throws IOException if the file is not a complete backup, or cannot be read
      */
     public static Backup read(Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new IOException(file + " is a directory, not a backup. To make a backup of a data directory, run:"
+                    + " claviger backup --data-dir DIR FILE");
+        }
         try (FileChannel opened = FileChannel.open(file, StandardOpenOption.READ)) {
             ByteBuffer in = opened.map(FileChannel.MapMode.READ_ONLY, 0, opened.size());
             if (in.remaining() < HEADER_BYTES || in.getInt() != MAGIC) {

@@ -16,6 +16,7 @@ import java.util.UUID;
  * lost.
  */
 public final class ClusterDirectory implements Closeable {
+    static final String LOG = "cluster";
     private static final int PEER_BITS = 32;
 
     private final Disk disk = new LocalDisk();
@@ -86,7 +87,7 @@ public final class ClusterDirectory implements Closeable {
      * deleted: an earlier start was interrupted, and they contain nothing that was confirmed.
      */
     public Path log() throws IOException {
-        Path log = directory.resolve("cluster");
+        Path log = directory.resolve(LOG);
         if (group().isEmpty()) {
             disk.deleteTree(log);
         }

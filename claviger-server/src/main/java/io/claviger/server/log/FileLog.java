@@ -133,12 +133,7 @@ public final class FileLog implements ReplicatedLog {
     }
 
     private static void read(Path directory, State target) throws IOException {
-        Disk readOnly = new LocalDisk() {
-            @Override
-            public boolean delete(Path file) {
-                return false;
-            }
-        };
+        Disk readOnly = LocalDisk.withoutDeleting();
         if (!readOnly.list(directory).contains(LOG)) {
             throw new IOException(directory + " is not a data directory of a server");
         }

@@ -27,6 +27,16 @@ class LocalDisk implements Disk {
         return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text));
     }
 
+    /** Returns a disk for the reader of another process's directory, which must not tidy up. */
+    static Disk withoutDeleting() {
+        return new LocalDisk() {
+            @Override
+            public boolean delete(Path file) {
+                return false;
+            }
+        };
+    }
+
     @Override
     public void createDirectory(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {

@@ -25,7 +25,7 @@ import java.util.Properties;
  * the directory.
  */
 public final class NodeUpgrade {
-    private static final String FORMER_FORMAT = "1";
+    static final String FORMER_FORMAT = "1";
 
     /** The files of a node of format 1, in the directory of its journal. */
     private static final List<String> FORMER_FILES = List.of(
