@@ -3,6 +3,8 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.cluster.NextStep.Other;
+import io.claviger.server.cluster.NextStep.State;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
@@ -11,9 +13,11 @@ import io.claviger.server.log.ExplainedException;
 import io.claviger.server.security.RareMessage;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +25,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -48,6 +55,7 @@ final class Membership implements ClusterControl {
     private static final String CARD = "card";
     private static final String JOIN = "join ";
     private static final String EVENTS = "events ";
+    private static final String STANDING = "standing ";
     private static final String OK = "ok";
     private static final Logger log = LoggerFactory.getLogger(Membership.class);
 
@@ -64,6 +72,13 @@ final class Membership implements ClusterControl {
     private final UUID newGroup = UUID.randomUUID();
     private final RareMessage obstacle = new RareMessage();
     private int waited;
+
+    /** Runs {@link Moves#announce} until the log is closed. */
+    private final ScheduledExecutorService announcer =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-moves", true));
+
+    /** Null until this node belongs to a cluster. */
+    private volatile @Nullable Moves moves;
 
     /**
      * Opens the log of this node, and continues with its cluster if it belongs to one.
@@ -91,10 +106,31 @@ final class Membership implements ClusterControl {
         try {
             if (directory.group().isPresent()) {
                 entries.resume(directory.group().get());
+                followMoves(directory.group().get());
             }
-        } catch (IOException missing) {
+        } catch (IOException unusable) {
             entries.close();
-            throw missing;
+            throw unusable;
+        }
+    }
+
+    private void followMoves(UUID group) throws IOException {
+        Moves search = new Moves(config, group, directory.peer(), entries, state.halt());
+        moves = search;
+        search.requireNoTwin();
+        var unused =
+                announcer.scheduleWithFixedDelay(() -> announce(search), 0, Moves.ROUND_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void announce(Moves search) {
+        if (entries.isClosed()) {
+            announcer.shutdown();
+            return;
+        }
+        try {
+            search.announce(!entries.leader().isEmpty());
+        } catch (RuntimeException failed) {
+            log.debug("This node cannot announce its address now", failed);
         }
     }
 
@@ -155,7 +191,22 @@ final class Membership implements ClusterControl {
         if (question.startsWith(EVENTS)) {
             return history.exchange(question.substring(EVENTS.length()));
         }
-        return "a node of another version asks";
+        if (question.startsWith(STANDING)) {
+            return standing(question.substring(STANDING.length())).name();
+        }
+        Moves search = moves;
+        return (search == null ? Optional.<String>empty() : search.answer(question))
+                .orElse("a node of another version asks");
+    }
+
+    /** Returns what another node should know about this one when it finds no leader. */
+    private State standing(String peer) {
+        if (entries.leader().isEmpty() || entries.members().isEmpty()) {
+            return State.WITHOUT_LEADER;
+        }
+        return entries.members().stream().anyMatch(member -> member.peer().equals(peer))
+                ? State.WITH_LEADER
+                : State.WITHOUT_THIS_NODE;
     }
 
     /** Lets a cluster add this node. Returns {@value #OK}, or the reason why not. */
@@ -172,6 +223,7 @@ final class Membership implements ClusterControl {
                 }
                 entries.join(group);
                 directory.agree(group);
+                followMoves(group);
                 log.info("This node belongs to a cluster now");
             }
             return OK;
@@ -193,13 +245,17 @@ final class Membership implements ClusterControl {
                 // An earlier attempt has founded it.
                 return createCluster();
             }
-            List<Card> cards = new ArrayList<>(List.of(card()));
-            for (Map.Entry<String, ServerAddress> member : config.members().entrySet()) {
-                if (!member.getKey().equals(config.node())) {
-                    cards.add(ask(member.getValue()));
+            Map<ServerAddress, Card> others = new LinkedHashMap<>();
+            for (ServerAddress address : config.members().values()) {
+                if (!address.equals(config.address())) {
+                    others.put(address, ask(address));
                 }
             }
-            if (creator(cards).filter(config.node()::equals).isPresent()) {
+            List<Card> cards =
+                    Stream.concat(Stream.of(card()), others.values().stream()).toList();
+            if (cards.stream().anyMatch(Card::isInGroup)) {
+                explainWaiting(others);
+            } else if (creator(cards).equals(config.node())) {
                 return createCluster();
             }
         } catch (IOException | RuntimeException notYet) {
@@ -211,23 +267,29 @@ final class Membership implements ClusterControl {
     private boolean createCluster() throws IOException {
         entries.found(newGroup, config.address());
         directory.agree(newGroup);
+        followMoves(newGroup);
         log.info("This node has bootstrapped the cluster");
         return true;
     }
 
+    /** Logs what this node waits for, now that a cluster exists without it. <b>Blocks.</b> */
+    private void explainWaiting(Map<ServerAddress, Card> cards) throws IOException {
+        if (++waited > PATIENCE && directory.group().isEmpty() && obstacle.isDue()) {
+            List<Other> others = new ArrayList<>();
+            for (Map.Entry<ServerAddress, Card> each : cards.entrySet()) {
+                Card card = each.getValue();
+                others.add(new Other(card.node(), card.isInGroup() ? standingAt(each.getKey()) : stateOfNew(card)));
+            }
+            log.warn(NextStep.ofNewNode(config.node(), card().hasData(), others));
+        }
+    }
+
     /**
-     * Returns the node that founds the cluster; empty if there is a cluster already.
+     * Returns the node that founds the cluster.
      *
      * @throws IOException if the nodes do not agree
      */
-    private Optional<String> creator(List<Card> cards) throws IOException {
-        if (cards.stream().anyMatch(Card::isInGroup)) {
-            if (++waited > PATIENCE) {
-                tell("This node is new, and the cluster exists. To add it as a member, run: claviger cluster replace "
-                        + config.node());
-            }
-            return Optional.empty();
-        }
+    private String creator(List<Card> cards) throws IOException {
         for (Card card : cards) {
             if (!card.members().equals(configuredMembers())) {
                 throw new IOException("node " + card.node() + " was started with --cluster " + card.members()
@@ -241,7 +303,8 @@ final class Membership implements ClusterControl {
                     + " have data of their own. Move the data directories of all but one away");
         }
         return Stream.concat(withData.stream(), cards.stream().map(Card::node).sorted())
-                .findFirst();
+                .findFirst()
+                .orElseThrow();
     }
 
     /**
@@ -332,22 +395,39 @@ final class Membership implements ClusterControl {
     void explainMissingLeader() {
         CompletableFuture.runAsync(
                 () -> {
-                    String states = entries.members().stream()
+                    List<Other> others = entries.members().stream()
                             .filter(member -> !member.peer().equals(directory.peer()))
-                            .map(this::state)
-                            .collect(Collectors.joining("; "));
-                    log.warn("This node finds no leader: {}. If the others have one, this node was removed", states);
+                            .map(this::examine)
+                            .toList();
+                    log.warn(NextStep.ofMember(config.node(), config.address(), others));
                 },
                 task -> new Thread(task, "claviger-members").start());
     }
 
-    private String state(Member member) {
+    private Other examine(Member member) {
         try {
             Card card = ask(member.address());
-            return "node " + member.node() + (isInThisCluster(card) ? " answers" : " belongs to another cluster");
+            if (!isInThisCluster(card)) {
+                return new Other(member.node(), card.isInGroup() ? State.IN_OTHER_CLUSTER : stateOfNew(card));
+            }
+            State found = standingAt(member.address());
+            boolean isReplaced = found == State.WITHOUT_LEADER && !card.peer().equals(member.peer());
+            return new Other(member.node(), isReplaced ? State.EMPTY : found);
         } catch (IOException silent) {
-            return "node " + member.node() + " at " + silent.getMessage();
+            return new Other(member.node(), State.SILENT, "node " + member.node() + " at " + silent.getMessage());
         }
+    }
+
+    private static State stateOfNew(Card card) {
+        return card.hasData() ? State.HAS_OWN_DATA : State.EMPTY;
+    }
+
+    private State standingAt(ServerAddress node) throws IOException {
+        String answer = entries.ask(node, STANDING + directory.peer(), ANSWER_SECONDS);
+        return Stream.of(State.values())
+                .filter(known -> known.name().equals(answer))
+                .findFirst()
+                .orElseThrow(() -> new IOException(node + " runs another version of Claviger"));
     }
 
     /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */
@@ -400,8 +480,11 @@ final class Membership implements ClusterControl {
                 return "the node at " + where + " is '" + card.node() + "'";
             }
             Member next = new Member(card.peer(), where);
-            if (former.equals(Optional.of(next))) {
-                return "node '" + node + "' is a member already";
+            if (former.filter(member -> member.peer().equals(card.peer())).isPresent()) {
+                // A node that has moved announces its address by itself.
+                boolean hasMoved =
+                        !address.isEmpty() && !entries.joinedMembers().contains(next);
+                return hasMoved ? "" : "node '" + node + "' is a member already";
             }
             invite(where);
             List<Member> members = new ArrayList<>(known);

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -103,6 +104,7 @@ final class NodePort {
 
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final RareMessage refusal = new RareMessage();
+    private final Map<String, Member> moved = new ConcurrentHashMap<>();
     private volatile String group = "";
 
     // Confined to the event loop.
@@ -298,11 +300,21 @@ final class NodePort {
 
     // ------------------------------------------------------------------------------------------ links to members
 
+    /** Sends the calls for a member to its address from now on, whichever address the caller knows. */
+    void redirect(Member member) {
+        moved.put(member.peer(), member);
+    }
+
+    /** Returns a member with the address to which its calls are sent. */
+    Member located(Member member) {
+        return moved.getOrDefault(member.peer(), member);
+    }
+
     /** Calls a member. Calls are sent in the order in which they are made. The result completes on the event loop. */
     void call(Member to, byte[] request, long millis, CompletableFuture<byte[]> result) {
         Call call = new Call(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
         // Also on the event loop itself: otherwise this call could overtake one of another thread.
-        loop.execute(() -> links.computeIfAbsent(to, Link::new).send(call));
+        loop.execute(() -> links.computeIfAbsent(located(to), Link::new).send(call));
     }
 
     @SuppressWarnings("ArrayRecordComponent")

@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The log of a cluster, kept by SOFAJRaft. */
 @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
-final class RaftLog implements ReplicatedLog {
+final class RaftLog implements ReplicatedLog, Moves.Network {
     private static final int MAX_PENDING = 2;
 
     private static final int ELECTION_MILLIS = 500;
@@ -119,6 +119,7 @@ final class RaftLog implements ReplicatedLog {
         }
         try {
             this.port = new NodePort(self, address, loops, tls, answers, this::receive);
+            port.redirect(this.self);
         } catch (IOException | RuntimeException unusable) {
             storage.shutdown();
             loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
@@ -360,11 +361,23 @@ final class RaftLog implements ReplicatedLog {
         return condition.getAsBoolean();
     }
 
-    String ask(ServerAddress other, String question, int seconds) throws IOException {
+    @Override
+    public String ask(ServerAddress other, String question, int seconds) throws IOException {
         return port.ask(other, question, seconds);
     }
 
-    List<Member> members() {
+    @Override
+    public void redirect(Member moved) {
+        port.redirect(moved);
+    }
+
+    @Override
+    public List<Member> members() {
+        return joinedMembers().stream().map(port::located).toList();
+    }
+
+    @Override
+    public List<Member> joinedMembers() {
         NodeImpl open = node;
         Configuration current = open == null ? null : open.getCurrentConf();
         return current == null
@@ -386,8 +399,15 @@ final class RaftLog implements ReplicatedLog {
         if (!members().equals(former)) {
             throw new IOException("the members have changed meanwhile");
         }
-        Configuration next =
-                new Configuration(members.stream().map(PortRpc::peer).toList());
+        // To JRaft, a member with another address would be another member.
+        List<Member> joined = joinedMembers();
+        Configuration next = new Configuration(members.stream()
+                .map(member -> joined.stream()
+                        .filter(known -> known.peer().equals(member.peer()))
+                        .findFirst()
+                        .orElse(member))
+                .map(PortRpc::peer)
+                .toList());
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         Status status;
         do {
@@ -408,6 +428,10 @@ final class RaftLog implements ReplicatedLog {
     long silentMillis() {
         long now = System.nanoTime();
         return leads ? 0 : TimeUnit.NANOSECONDS.toMillis(now - heardNanos.getOrDefault(leader, now));
+    }
+
+    boolean isClosed() {
+        return watcher.isShutdown();
     }
 
     boolean hasFailed() {

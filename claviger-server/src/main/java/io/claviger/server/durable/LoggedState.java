@@ -25,7 +25,8 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
         this.halt = halt;
     }
 
-    Consumer<Throwable> halt() {
+    /** Returns the action that ends the process. */
+    public Consumer<Throwable> halt() {
         return halt;
     }
 

@@ -1,0 +1,250 @@
+package io.claviger.server.cluster;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.log.ExplainedException;
+import io.claviger.server.security.RareMessage;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the members that have moved to other addresses.
+ *
+ * <p>A member is a data directory, wherever it is. The log keeps the address with which it joined, and a move changes only
+ * where its messages are sent. So the members and their majorities stay the same, and a move needs no leader.
+ *
+ * <p>Each node announces its address to the others when it starts. A node that has moved repeats this, because the others
+ * forget it at a restart. Two processes with copies of one directory would vote twice, so one ends when they meet.
+ */
+final class Moves {
+    /** The pause between two calls of {@link #announce}. */
+    static final long ROUND_MILLIS = 1_000;
+
+    /** While there is a leader, a node that has moved repeats its address after this many rounds. */
+    private static final int ROUNDS_PER_REPEAT = 5;
+
+    private static final int ANSWER_SECONDS = 2;
+
+    /** A node asks two addresses before it answers an announcement. */
+    private static final int ANNOUNCE_SECONDS = 3 * ANSWER_SECONDS;
+
+    private static final String WHO = "who";
+    private static final String AT = "at ";
+    private static final String OK = "ok";
+    private static final String TWIN = "twin ";
+    private static final Logger log = LoggerFactory.getLogger(Moves.class);
+
+    /** The members, and the connections to them. */
+    interface Network {
+        /** Returns the members with the addresses in the log. */
+        List<Member> joinedMembers();
+
+        /** Returns the members with the addresses to which their messages are sent. */
+        List<Member> members();
+
+        /** Sends the messages for a member to its address from now on. */
+        void redirect(Member moved);
+
+        /** Asks the node at an address. <b>Blocks.</b> */
+        String ask(ServerAddress node, String question, int seconds) throws IOException;
+    }
+
+    /** A running node. The process tells two copies of a directory from two names of one address. */
+    private record Identity(String group, String peer, String process) {
+        static Optional<Identity> decode(String text) {
+            String[] parts = text.split("\n", -1);
+            return parts.length == 3 ? Optional.of(new Identity(parts[0], parts[1], parts[2])) : Optional.empty();
+        }
+
+        String encode() {
+            return group + "\n" + peer + "\n" + process;
+        }
+
+        boolean isSameMember(Identity other) {
+            return group.equals(other.group) && peer.equals(other.peer);
+        }
+    }
+
+    private final ClusterConfig config;
+    private final Identity self;
+    private final Network network;
+    private final Consumer<Throwable> halt;
+    private final RareMessage obstacle = new RareMessage();
+
+    // Confined to the thread that announces.
+    private final Set<String> informed = new HashSet<>();
+    private int rounds;
+
+    /**
+     * Creates the search for a member of a group.
+     *
+     * @param halt ends the process. Called when another process runs with a copy of this node's directory
+     */
+    Moves(ClusterConfig config, UUID group, String peer, Network network, Consumer<Throwable> halt) {
+        this.config = config;
+        this.self = new Identity(group.toString(), peer, UUID.randomUUID().toString());
+        this.network = network;
+        this.halt = halt;
+    }
+
+    /** Returns the address with which this node joined, if it has another one now. */
+    private Optional<ServerAddress> formerAddress() {
+        return addressOf(self.peer, network.joinedMembers()).filter(joined -> !joined.equals(config.address()));
+    }
+
+    private static Optional<ServerAddress> addressOf(String peer, List<Member> members) {
+        return members.stream()
+                .filter(member -> member.peer().equals(peer))
+                .map(Member::address)
+                .findFirst();
+    }
+
+    private Optional<Identity> identityAt(ServerAddress address) {
+        try {
+            return Identity.decode(network.ask(address, WHO, ANSWER_SECONDS));
+        } catch (IOException silent) {
+            return Optional.empty();
+        }
+    }
+
+    private boolean hasTwinAt(ServerAddress address) {
+        return identityAt(address)
+                .filter(other -> other.isSameMember(self) && !other.equals(self))
+                .isPresent();
+    }
+
+    /**
+     * Checks that this node does not still run at its former address. <b>Blocks</b> for 2 seconds at most.
+     *
+     * @throws IOException if it does
+     */
+    void requireNoTwin() throws IOException {
+        Optional<ServerAddress> twin = formerAddress().filter(this::hasTwinAt);
+        if (twin.isPresent()) {
+            throw twinAt(twin.get().toString());
+        }
+    }
+
+    private ExplainedException twinAt(String address) {
+        return new ExplainedException("node " + config.node() + " also runs at " + address
+                + ", with a copy of this data directory. Keep the directory that was used last, and delete the other");
+    }
+
+    // ------------------------------------------------------------------------------------------ announcing
+
+    /** Announces this node's address to the nodes that may not know it. <b>Blocks.</b> */
+    void announce(boolean hasLeader) {
+        Optional<ServerAddress> former = formerAddress();
+        if (former.isPresent() && (!hasLeader || ++rounds % ROUNDS_PER_REPEAT == 0)) {
+            informed.clear();
+        }
+        Set<String> nodes = new TreeSet<>(config.members().keySet());
+        network.members().forEach(member -> nodes.add(member.node()));
+        nodes.remove(config.node());
+        for (String node : nodes) {
+            if (!informed.contains(node) && find(node).filter(this::announceTo).isPresent()) {
+                informed.add(node);
+            }
+        }
+        // A copy that was left behind ends when it hears this.
+        former.filter(this::hasTwinAt).ifPresent(this::announceTo);
+    }
+
+    /** Returns the address at which a node of this group answers, and sends its messages there. */
+    private Optional<ServerAddress> find(String node) {
+        List<ServerAddress> candidates = Stream.of(
+                        addressesOf(node, network.members()),
+                        Stream.ofNullable(config.members().get(node)),
+                        addressesOf(node, network.joinedMembers()))
+                .flatMap(addresses -> addresses)
+                .distinct()
+                .toList();
+        for (ServerAddress address : candidates) {
+            Optional<Member> found = identityAt(address)
+                    .filter(other -> other.group.equals(self.group))
+                    .map(other -> new Member(other.peer, address))
+                    .filter(member -> member.node().equals(node));
+            if (found.isPresent()) {
+                redirect(found.get());
+                return Optional.of(address);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Stream<ServerAddress> addressesOf(String node, List<Member> members) {
+        return members.stream().filter(member -> member.node().equals(node)).map(Member::address);
+    }
+
+    private void redirect(Member member) {
+        if (addressOf(member.peer(), network.members())
+                .filter(known -> !known.equals(member.address()))
+                .isPresent()) {
+            network.redirect(member);
+            log.info("Node {} has moved to {}", member.node(), member.address());
+        }
+    }
+
+    /** Returns whether the node at an address reaches this one now. */
+    private boolean announceTo(ServerAddress node) {
+        String answer;
+        try {
+            answer = network.ask(node, AT + config.address() + " " + self.encode(), ANNOUNCE_SECONDS);
+        } catch (IOException silent) {
+            return false;
+        }
+        if (answer.startsWith(TWIN)) {
+            halt.accept(twinAt(answer.substring(TWIN.length())));
+        } else if (!answer.equals(OK) && obstacle.isDue()) {
+            log.warn("The node at {} {}", node, answer);
+        }
+        return answer.equals(OK);
+    }
+
+    // ------------------------------------------------------------------------------------------ answering
+
+    /** Answers a question of another node; empty if it has another subject. <b>Blocks</b> for 4 seconds at most. */
+    Optional<String> answer(String question) {
+        if (question.equals(WHO)) {
+            return Optional.of(self.encode());
+        }
+        if (!question.startsWith(AT)) {
+            return Optional.empty();
+        }
+        String[] parts = question.split(" ", 3);
+        return Identity.decode(parts[2])
+                .filter(other -> other.group.equals(self.group))
+                .map(other -> announced(other, ServerAddress.parse(parts[1])));
+    }
+
+    private String announced(Identity other, ServerAddress address) {
+        if (other.isSameMember(self)) {
+            if (!other.equals(self)) {
+                halt.accept(twinAt(address.toString()));
+            }
+            return OK;
+        }
+        ServerAddress known = addressOf(other.peer, network.members()).orElse(address);
+        if (known.equals(address)) {
+            return OK;
+        }
+        Optional<Identity> running = identityAt(known).filter(other::isSameMember);
+        if (running.isPresent()) {
+            return running.get().equals(other) ? OK : TWIN + known;
+        }
+        if (!identityAt(address).equals(Optional.of(other))) {
+            return "cannot reach this node at " + address + ". Check --cluster, the firewall, and the certificate";
+        }
+        redirect(new Member(other.peer, address));
+        return OK;
+    }
+}

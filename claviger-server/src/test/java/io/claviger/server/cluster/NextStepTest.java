@@ -1,0 +1,48 @@
+package io.claviger.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.cluster.NextStep.Other;
+import io.claviger.server.cluster.NextStep.State;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class NextStepTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SILENT            | SILENT            | Start the missing nodes. If they have moved
+            SILENT            | EMPTY             | Start the missing nodes
+            EMPTY             | EMPTY             | node b has lost its data; node c has lost its data. Only a minority
+            EMPTY             | HAS_OWN_DATA      | left over from before a restore
+            IN_OTHER_CLUSTER  | IN_OTHER_CLUSTER  | and run: claviger cluster replace a
+            WITH_LEADER       | WITH_LEADER       | can reach this one at lock1:7660
+            WITHOUT_LEADER    | SILENT            | can reach this one at lock1:7660
+            WITHOUT_THIS_NODE | SILENT            | This node was removed
+            """)
+    void aMemberWithoutALeaderNamesTheNextStep(State b, State c, String expected) {
+        String message = NextStep.ofMember("a", new ServerAddress("lock1", 7660), others(b, c));
+        assertThat(message).contains(expected);
+        assertThat(message.contains("removed")).isEqualTo(b == State.WITHOUT_THIS_NODE);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            false | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | run: claviger cluster replace a
+            false | WITHOUT_LEADER    | WITHOUT_LEADER    | run: claviger cluster replace a
+            false | WITHOUT_LEADER    | EMPTY             | only a minority has the data of the cluster: node b.
+            false | WITHOUT_LEADER    | HAS_OWN_DATA      | the former cluster is still on node b.
+            true  | EMPTY             | WITHOUT_LEADER    | the former cluster is still on node c.
+            true  | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | stop node b and node c
+            """)
+    void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, State b, State c, String expected) {
+        String message = NextStep.ofNewNode("a", hasData, others(b, c));
+        assertThat(message).contains(expected);
+        assertThat(message.contains("cluster replace")).isEqualTo(expected.contains("cluster replace"));
+    }
+
+    private static List<Other> others(State b, State c) {
+        return List.of(new Other("b", b), new Other("c", c));
+    }
+}
