@@ -141,6 +141,7 @@ public final class NodeUpgrade {
         disk.createDirectory(journal);
         DirectoryFormat.check(disk, journal, FileLog.LOG);
         disk.createDirectory(journal.resolve(FileLog.LOG));
+        disk.createDirectory(journal.resolve(FileLog.SNAPSHOT));
         Segments segments = new Segments(disk, journal.resolve(FileLog.LOG), segmentBytes);
         SegmentWriter segment = segments.createNext();
         try {
