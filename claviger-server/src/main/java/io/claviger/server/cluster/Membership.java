@@ -265,7 +265,7 @@ final class Membership implements ClusterControl {
     }
 
     private boolean createCluster() throws IOException {
-        entries.found(newGroup, config.address());
+        entries.found(newGroup);
         directory.agree(newGroup);
         followMoves(newGroup);
         log.info("This node has bootstrapped the cluster");

@@ -3,236 +3,101 @@ package io.claviger.server.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.log.ExplainedException;
-import io.claviger.server.net.Transport;
-import io.claviger.server.security.RareMessage;
-import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import io.netty.handler.codec.LengthFieldPrepender;
-import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port of a node for the other nodes, and its connections to them. They carry questions, and the messages of members
- * of the same group.
- *
- * <p>A frame consists of its length in 4 bytes, a letter, and its content. A member begins with {@value #HELLO}. It sends
- * its requests on a connection of its own, and gets the answers there.
+ * The port of a node for the other nodes, and its connections to them. They carry questions, and the calls of members of
+ * the same group. A member sends its calls on a connection of its own, and gets the answers there.
  */
-// Netty's futures need no check: a failed write closes the channel, and messages may get lost.
-@SuppressWarnings("FutureReturnValueIgnored")
+@SuppressWarnings("FutureReturnValueIgnored") // See NodeChannels.
 final class NodePort {
-    /** The longest frame: enough for the events that two nodes exchange, and for the longest entry. */
-    private static final int MAX_BYTES = 4 << 20;
-
-    private static final int LENGTH_BYTES = 4;
-    private static final char QUESTION = 'q';
-    private static final char ANSWER = 'a';
-
-    /** Nodes of the former format greet with 'h', so the two never exchange messages. */
-    private static final char HELLO = 'H';
-
-    private static final char MESSAGE = 'm';
     private static final int HELLO_PARTS = 3;
 
     /** How many connections may be open that no member uses. The next one replaces the oldest. */
     private static final int MAX_STRANGERS = 50;
 
-    private static final int CONNECT_MILLIS = 1_000;
-    private static final int CLOSE_MILLIS = 1_000;
+    private static final long EXPIRE_MILLIS = 100;
 
-    /** A connection without an answer for this long is replaced. The machine at the other end may have vanished. */
-    private static final long SILENCE_NANOS = 3_000_000_000L;
-
-    /** With more unsent bytes, calls fail. Netty's default is less than the longest entry. */
-    private static final WriteBufferWaterMark BUFFERED = new WriteBufferWaterMark(MAX_BYTES / 2, MAX_BYTES);
+    /** A link without calls is closed after 10 minutes. Its member may have left, or have another address. */
+    private static final long UNUSED_NANOS = 600_000_000_000L;
 
     private static final Logger log = LoggerFactory.getLogger(NodePort.class);
 
     private final String self;
-    private final EventLoopGroup loop;
-    private final @Nullable NodeTls tls;
+    private final NodeChannels channels;
     private final UnaryOperator<String> answers;
     private final Receiver receiver;
-    private final ExecutorService helpers =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
-
-    /** Does the calculations of TLS, so that they do not delay messages. */
-    private final ExecutorService handshakes =
-            Executors.newSingleThreadExecutor(new DefaultThreadFactory("claviger-node-tls", true));
-
-    private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    private final RareMessage refusal = new RareMessage();
-    private final Map<String, Member> moved = new ConcurrentHashMap<>();
+    private final Map<String, Member> redirected = new ConcurrentHashMap<>();
     private volatile String group = "";
 
     // Confined to the event loop.
     private final Queue<Channel> strangers = new ArrayDeque<>();
-    private final Map<Member, Link> links = new HashMap<>();
-    private long calls;
+    private final Map<Member, MemberLink> links = new HashMap<>();
 
-    /** Gets the calls of members, on the event loop. Any thread may pass the answer on. */
+    /** Gets the calls of members, on the event loop. */
     interface Receiver {
+        /** A member calls. Any thread may pass the answer on. */
         void receive(String peer, byte[] request, Consumer<byte[]> answer);
+
+        /** A connection on which a member has called is closed. */
+        void disconnected(String peer);
     }
 
     /**
      * Opens the port. <b>Blocks</b> until it is bound.
      *
-     * @param self the id of this member
-     * @param loop one event loop, on which everything happens
      * @param tls the certificates; null = without TLS
      * @param answers answers the questions of other nodes, on a thread of its own
-     * @param receiver gets the messages of members with their ids, on the event loop
      * @throws IOException if the port is in use
      */
-    NodePort(
-            String self,
-            ServerAddress address,
-            EventLoopGroup loop,
-            @Nullable NodeTls tls,
-            UnaryOperator<String> answers,
-            Receiver receiver)
-            throws IOException {
-        this.self = self;
-        this.loop = loop;
-        this.tls = tls;
+    NodePort(Member self, @Nullable NodeTls tls, UnaryOperator<String> answers, Receiver receiver) throws IOException {
+        this.self = self.peer();
         this.answers = answers;
         this.receiver = receiver;
-        ChannelFuture bound = Transport.bootstrap(loop)
-                .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
-                .childHandler(new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        SslHandler security = tls == null ? null : tls.accept().newHandler(channel.alloc(), handshakes);
-                        prepare(channel, security, new Accepted());
-                        strangers.add(channel);
-                        if (strangers.size() > MAX_STRANGERS) {
-                            strangers.remove().close();
-                        }
-                    }
-                })
-                .bind(resolve(address))
-                .awaitUninterruptibly();
-        if (!bound.isSuccess()) {
-            throw new ExplainedException(
-                    "this node cannot listen for other nodes on " + address + ": " + reason(bound.cause()),
-                    bound.cause());
-        }
-        channels.add(bound.channel());
-        loop.scheduleWithFixedDelay(() -> links.values().forEach(Link::expire), 100, 100, TimeUnit.MILLISECONDS);
-    }
-
-    private static InetSocketAddress resolve(ServerAddress address) throws UnknownHostException {
+        this.channels = new NodeChannels(tls);
         try {
-            return new InetSocketAddress(InetAddress.getByName(address.host()), address.port());
-        } catch (UnknownHostException unknown) {
-            throw new UnknownHostException("the host '" + address.host() + "' is unknown");
+            channels.listen(self.address(), this::accept);
+        } catch (IOException | RuntimeException unusable) {
+            channels.close();
+            throw unusable;
         }
+        channels.loop.scheduleWithFixedDelay(this::expire, EXPIRE_MILLIS, EXPIRE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Accepts messages of this group from now on. */
+    /** Accepts the calls of this group from now on. */
     void join(String joined) {
         group = joined;
     }
 
-    private void prepare(Channel channel, @Nullable SslHandler security, ChannelHandler handler) {
-        channels.add(channel);
-        if (security != null) {
-            channel.pipeline().addLast(security);
-        }
-        channel.pipeline()
-                .addLast(new LengthFieldBasedFrameDecoder(MAX_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES))
-                .addLast(new LengthFieldPrepender(LENGTH_BYTES))
-                .addLast(handler);
-    }
-
-    /** Connects to a node. Looks its name up on a thread of its own, because that can take seconds. */
-    private CompletableFuture<Channel> connect(ServerAddress address, ChannelHandler handler) {
-        CompletableFuture<Channel> connected = new CompletableFuture<>();
-        Bootstrap bootstrap = Transport.connector(loop)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, BUFFERED)
-                .handler(new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        SslHandler security = tls == null
-                                ? null
-                                : tls.connect().newHandler(channel.alloc(), address.host(), address.port(), handshakes);
-                        prepare(channel, security, handler);
-                    }
-                });
-        helpers.execute(() -> {
-            try {
-                bootstrap.connect(resolve(address)).addListener((ChannelFutureListener) opened -> {
-                    if (opened.isSuccess()) {
-                        connected.complete(opened.channel());
-                    } else {
-                        connected.completeExceptionally(opened.cause());
-                    }
-                });
-            } catch (UnknownHostException unknown) {
-                connected.completeExceptionally(unknown);
-            }
-        });
-        return connected;
-    }
-
-    private static void write(Channel channel, char kind, byte[] content) {
-        channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {(byte) kind}, content));
-    }
-
-    private static void write(Channel channel, long number, byte[] content) {
-        ByteBuf frame = channel.alloc().ioBuffer(1 + Long.BYTES + content.length);
-        channel.writeAndFlush(frame.writeByte(MESSAGE).writeLong(number).writeBytes(content));
-    }
-
-    private static byte[] rest(ByteBuf frame) {
-        return ByteBufUtil.getBytes(frame);
-    }
-
     // ------------------------------------------------------------------------------------------ accepted connections
+
+    private ChannelHandler accept(Channel channel) {
+        strangers.add(channel);
+        if (strangers.size() > MAX_STRANGERS) {
+            strangers.remove().close();
+        }
+        return new Accepted();
+    }
 
     /** A connection that another node has opened. */
     private final class Accepted extends SimpleChannelInboundHandler<ByteBuf> {
@@ -241,15 +106,15 @@ final class NodePort {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
             char kind = (char) frame.readByte();
-            long number = kind == MESSAGE ? frame.readLong() : 0;
-            byte[] content = rest(frame);
-            if (kind == QUESTION) {
+            long number = kind == NodeChannels.MESSAGE ? frame.readLong() : 0;
+            byte[] content = ByteBufUtil.getBytes(frame);
+            if (kind == NodeChannels.QUESTION) {
                 String question = new String(content, UTF_8);
-                helpers.execute(() -> answer(ctx.channel(), question));
-            } else if (kind == HELLO && !group.isEmpty()) {
+                channels.helpers.execute(() -> answer(ctx.channel(), question));
+            } else if (kind == NodeChannels.HELLO && !group.isEmpty()) {
                 greet(ctx, new String(content, UTF_8).split("\n", -1));
-            } else if (kind == MESSAGE && !peer.isEmpty()) {
-                receiver.receive(peer, content, answer -> write(ctx.channel(), number, answer));
+            } else if (kind == NodeChannels.MESSAGE && !peer.isEmpty()) {
+                receiver.receive(peer, content, answer -> NodeChannels.write(ctx.channel(), number, answer));
             } else {
                 ctx.close();
             }
@@ -257,7 +122,8 @@ final class NodePort {
 
         private void answer(Channel channel, String question) {
             try {
-                write(channel, ANSWER, answers.apply(question).getBytes(UTF_8));
+                NodeChannels.write(
+                        channel, NodeChannels.ANSWER, answers.apply(question).getBytes(UTF_8));
             } catch (RuntimeException malformed) {
                 log.debug("A query of another node failed", malformed);
                 channel.close();
@@ -281,125 +147,46 @@ final class NodePort {
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
             strangers.remove(ctx.channel());
+            if (!peer.isEmpty()) {
+                receiver.disconnected(peer);
+            }
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable lost) {
-            ended(ctx.channel(), lost);
+            channels.ended(ctx.channel(), lost);
         }
-    }
-
-    private void ended(Channel channel, Throwable lost) {
-        if (lost.getCause() instanceof SSLException && refusal.isDue()) {
-            log.warn("No connection with the node at {}: {}", channel.remoteAddress(), reason(lost));
-        } else {
-            log.debug("Lost the connection with {}", channel.remoteAddress(), lost);
-        }
-        channel.close();
     }
 
     // ------------------------------------------------------------------------------------------ links to members
 
-    /** Sends the calls for a member to its address from now on, whichever address the caller knows. */
-    void redirect(Member member) {
-        moved.put(member.peer(), member);
+    /** Sends the calls for a member to this address from now on. */
+    void redirect(Member moved) {
+        redirected.put(moved.peer(), moved);
     }
 
     /** Returns a member with the address to which its calls are sent. */
-    Member located(Member member) {
-        return moved.getOrDefault(member.peer(), member);
+    Member routed(Member member) {
+        return redirected.getOrDefault(member.peer(), member);
     }
 
     /** Calls a member. Calls are sent in the order in which they are made. The result completes on the event loop. */
     void call(Member to, byte[] request, long millis, CompletableFuture<byte[]> result) {
-        Call call = new Call(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
+        MemberLink.Call call =
+                new MemberLink.Call(request, System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis), result);
         // Also on the event loop itself: otherwise this call could overtake one of another thread.
-        loop.execute(() -> links.computeIfAbsent(located(to), Link::new).send(call));
+        channels.loop.execute(
+                () -> links.computeIfAbsent(routed(to), this::link).send(call));
     }
 
-    @SuppressWarnings("ArrayRecordComponent")
-    private record Call(byte[] request, long endNanos, CompletableFuture<byte[]> result) {}
+    private MemberLink link(Member to) {
+        return new MemberLink(channels, to.address(), group + "\n" + self + "\n" + to.peer());
+    }
 
-    /** The connection on which this node calls a member. */
-    private final class Link {
-        private final Member member;
-        private final Map<Long, Call> open = new LinkedHashMap<>();
-        private @Nullable Channel channel;
-        private boolean isConnecting;
-        private long heardNanos;
-
-        Link(Member member) {
-            this.member = member;
-        }
-
-        void send(Call call) {
-            Channel current = channel;
-            if (current != null && !current.isWritable()) {
-                call.result.completeExceptionally(new IOException(member.node() + " does not read"));
-                return;
-            }
-            if (open.isEmpty()) {
-                heardNanos = System.nanoTime();
-            }
-            open.put(++calls, call);
-            if (current != null) {
-                write(current, calls, call.request);
-            } else if (!isConnecting) {
-                isConnecting = true;
-                connect(member.address(), new Answers()).whenCompleteAsync(this::opened, loop);
-            }
-        }
-
-        private void opened(@Nullable Channel opened, @Nullable Throwable failure) {
-            isConnecting = false;
-            if (opened == null || !opened.isActive()) {
-                lost();
-                return;
-            }
-            channel = opened;
-            write(opened, HELLO, (group + "\n" + self + "\n" + member.peer()).getBytes(UTF_8));
-            open.forEach((number, call) -> write(opened, number, call.request));
-        }
-
-        private void lost() {
-            channel = null;
-            List<Call> unanswered = List.copyOf(open.values());
-            open.clear();
-            unanswered.forEach(call -> call.result.completeExceptionally(new IOException("no connection")));
-        }
-
-        void expire() {
-            long now = System.nanoTime();
-            if (channel != null && !open.isEmpty() && now - heardNanos > SILENCE_NANOS) {
-                channel.close();
-            }
-            List<Call> late = new ArrayList<>();
-            open.values().removeIf(call -> now - call.endNanos > 0 && late.add(call));
-            late.forEach(call -> call.result.completeExceptionally(new TimeoutException("no answer")));
-        }
-
-        private final class Answers extends SimpleChannelInboundHandler<ByteBuf> {
-            @Override
-            protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
-                heardNanos = System.nanoTime();
-                Call call = open.remove(frame.skipBytes(1).readLong());
-                if (call != null) {
-                    call.result.complete(rest(frame));
-                }
-            }
-
-            @Override
-            public void channelInactive(ChannelHandlerContext ctx) {
-                if (ctx.channel().equals(channel)) {
-                    lost();
-                }
-            }
-
-            @Override
-            public void exceptionCaught(ChannelHandlerContext ctx, Throwable lost) {
-                ended(ctx.channel(), lost);
-            }
-        }
+    private void expire() {
+        long now = System.nanoTime();
+        links.values().forEach(link -> link.expire(now));
+        links.values().removeIf(link -> link.closeIfUnusedSince(now - UNUSED_NANOS));
     }
 
     // ------------------------------------------------------------------------------------------ questions
@@ -412,10 +199,10 @@ final class NodePort {
      */
     String ask(ServerAddress node, String question, int seconds) throws IOException {
         CompletableFuture<String> answer = new CompletableFuture<>();
-        CompletableFuture<Channel> connected = connect(node, new Asking(answer));
+        CompletableFuture<Channel> connected = channels.connect(node, new Asking(answer));
         connected.whenComplete((channel, failure) -> {
             if (channel != null) {
-                write(channel, QUESTION, question.getBytes(UTF_8));
+                NodeChannels.write(channel, NodeChannels.QUESTION, question.getBytes(UTF_8));
             } else {
                 answer.completeExceptionally(failure);
             }
@@ -423,7 +210,7 @@ final class NodePort {
         try {
             return answer.get(seconds, TimeUnit.SECONDS);
         } catch (ExecutionException failed) {
-            throw new IOException(node + " does not answer: " + reason(failed), failed);
+            throw new IOException(node + " does not answer: " + NodeChannels.reason(failed), failed);
         } catch (TimeoutException late) {
             throw new IOException(node + " does not answer within " + seconds + " s", late);
         } catch (InterruptedException interrupted) {
@@ -432,16 +219,6 @@ final class NodePort {
         } finally {
             connected.thenAccept(Channel::close);
         }
-    }
-
-    /** Returns the first reason of a failure, without those that only pass it on. */
-    static String reason(Throwable failure) {
-        Throwable cause = failure.getCause();
-        if (cause != null && !(failure instanceof SSLException)) {
-            return reason(cause);
-        }
-        // Netty's messages begin with the name of the system call.
-        return String.valueOf(failure.getMessage()).replaceFirst("^\\w+\\(.*\\) failed( with error\\(-\\d+\\))?: ", "");
     }
 
     /** Waits for the answer to one question. */
@@ -472,8 +249,6 @@ final class NodePort {
 
     /** Closes the port and all connections. <b>Blocks</b> for a second at most. */
     void close() {
-        channels.close().awaitUninterruptibly(CLOSE_MILLIS);
-        helpers.shutdown();
-        handshakes.shutdown();
+        channels.close();
     }
 }

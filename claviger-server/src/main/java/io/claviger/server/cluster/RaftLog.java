@@ -1,102 +1,109 @@
 package io.claviger.server.cluster;
 
-import com.alipay.sofa.jraft.Closure;
-import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
-import com.alipay.sofa.jraft.conf.Configuration;
-import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
 import com.alipay.sofa.jraft.core.NodeImpl;
-import com.alipay.sofa.jraft.entity.LeaderChangeContext;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.entity.Task;
-import com.alipay.sofa.jraft.error.RaftError;
-import com.alipay.sofa.jraft.error.RaftException;
-import com.alipay.sofa.jraft.option.NodeOptions;
-import com.alipay.sofa.jraft.option.RaftOptions;
-import com.alipay.sofa.jraft.storage.LogStorage;
-import com.alipay.sofa.jraft.storage.RaftMetaStorage;
-import com.alipay.sofa.jraft.util.ThreadPoolsFactory;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
+import com.google.protobuf.Message;
 import io.claviger.ServerAddress;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.LoggedState;
+import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.DamagedLogException;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.log.ReplicatedLog;
-import io.claviger.server.net.Transport;
-import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The log of a cluster, kept by SOFAJRaft. */
-@SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
+/**
+ * The log of a cluster. An entry is durable when a majority of the nodes has it on disk. Only the leader appends entries.
+ *
+ * <p>SOFAJRaft decides everything. This class connects it to the journal, the port and the state. All methods are
+ * thread-safe, and those that only return a fact never wait for the disk.
+ */
 final class RaftLog implements ReplicatedLog, Moves.Network {
+    /** With more pending entries, fewer commands would share one. */
     private static final int MAX_PENDING = 2;
 
-    private static final int ELECTION_MILLIS = 500;
-    private static final int DELAY_MILLIS = 250;
-    private static final int BEAT_MILLIS = 100;
-    private static final Set<UUID> GROUPS = ConcurrentHashMap.newKeySet();
-    private static final ThreadPoolExecutor TASKS =
-            (ThreadPoolExecutor) Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-raft-task", true));
+    private static final long WATCH_MILLIS = 50;
+    private static final long PASS_ON_MILLIS = 1_500;
+    private static final long FOUND_MILLIS = 5_000;
+    private static final Logger log = LoggerFactory.getLogger(RaftLog.class);
 
     private final Path directory;
     private final Member self;
     private final LoggedState replica;
-    private final Elections elections;
-    private final EventLoopGroup loops = Transport.newLoops(1, "claviger-raft");
-    private final ExecutorService slow = Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-slow", true));
+    private final Leadership leadership;
+    private final PendingEntries pending = new PendingEntries(this::refused);
+    private final ReadBarriers reads = new ReadBarriers(this::checkLead);
+    private final Contacts contacts = new Contacts(System::nanoTime);
+    private final ElectionTimeout timeout = new ElectionTimeout(System::nanoTime);
+    private final ExecutorService slow =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-raft-slow", true));
     private final ScheduledExecutorService watcher =
-            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-watch", true));
-    private final NodePort port;
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-raft-watch", true));
     private final JournalStorage storage;
-    private final Map<String, Long> heardNanos = new ConcurrentHashMap<>();
-    private final Set<CompletableFuture<Void>> pending = ConcurrentHashMap.newKeySet();
-    private final AtomicLong appended = new AtomicLong();
-    private volatile long applied;
-    private volatile @Nullable NodeImpl node;
-    private volatile boolean leads;
-    private volatile String leader = "";
-    private volatile boolean failed;
-    private volatile long votedNanos;
-    private boolean wasFull;
+    private final NodeSnapshots snapshots;
+    private final Succession succession;
+    private final NodePort port;
+    private final RaftNode node;
+    private final MemberList members;
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean isStarted;
 
-    static {
-        // The generated classes of JRaft are old, and protobuf warns of each. Only members can send them.
-        System.setProperty("com.google.protobuf.use_unsafe_pre22_gencode", "true");
-    }
-
+    /** Reports changes of the leader, in their order. The methods must not block. */
     interface Elections {
+        /** This server leads now. */
         void leading();
 
+        /** This server no longer leads. */
         void following();
 
+        /** Another server leads now. */
         void ledBy(String peer);
     }
 
+    /** Opens the journal in a directory. Tests use disks that fail. */
+    @FunctionalInterface
+    interface Journals {
+        CallerLog open(Path directory) throws IOException;
+    }
+
+    /**
+     * Reads the journal, and opens the port for other nodes. <b>Blocks</b> until this is done.
+     *
+     * @param directory the directory of the log
+     * @param self the id of this node in the group
+     * @param address the address at which other nodes reach this one
+     * @param tls the certificates of this node; null = without TLS
+     * @param answers answers the questions of other nodes, and may block
+     * @param replica applies the entries
+     * @throws IOException if the port is in use, or the journal is damaged
+     */
     RaftLog(
             Path directory,
             String self,
@@ -106,216 +113,315 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
             LoggedState replica,
             Elections elections)
             throws IOException {
+        this(directory, CallerLog::open, new Member(self, address), tls, answers, replica, elections);
+    }
+
+    RaftLog(
+            Path directory,
+            Journals journals,
+            Member self,
+            @Nullable NodeTls tls,
+            UnaryOperator<String> answers,
+            LoggedState replica,
+            Elections elections)
+            throws IOException {
+        RaftProcess.prepare();
         this.directory = directory;
-        this.self = new Member(self, address);
+        this.self = self;
         this.replica = replica;
-        this.elections = elections;
+        this.leadership = new Leadership(self.peer(), elections);
+        Path files = directory.resolve(FormerJournal.ENGINE);
         try {
             FormerJournal.convert(directory);
-            this.storage =
-                    new JournalStorage(directory.resolve(FormerJournal.ENGINE).resolve("journal"), replica);
+            storage =
+                    new JournalStorage(journals.open(files.resolve("journal")), new JournalContent(), new DiskEvents());
         } catch (DamagedLogException | CorruptDataException damaged) {
-            throw new ExplainedException(damaged.getMessage() + ". " + replaceAdvice(), damaged);
+            throw withAdvice(damaged);
         }
+        SnapshotFiles snapshotFiles;
         try {
-            this.port = new NodePort(self, address, loops, tls, answers, this::receive);
-            port.redirect(this.self);
+            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"));
+            // The port passes no call on before this node joins a group.
+            IncomingCalls incoming = new IncomingCalls(this::raft, contacts, timeout, storage::diskState, slow);
+            port = new NodePort(self, tls, answers, incoming);
         } catch (IOException | RuntimeException unusable) {
-            storage.shutdown();
-            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            storage.journal().close();
             throw unusable;
         }
+        port.redirect(self);
+        snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
+        succession = new Succession(System::nanoTime, contacts, storage::diskState);
+        NodeMachine machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
+        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, storage::diskState, this::isAllowed);
+        node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
+        members = new MemberList(node, port);
     }
 
-    private String replaceAdvice() {
-        return "If the other nodes work, delete " + directory.getParent() + ", start this node again, and run: claviger"
-                + " cluster replace " + self.node();
+    private NodeImpl raft() {
+        return node.get();
     }
 
-    /** An election writes three votes in a row. With slow disks, none would end within JRaft's fixed timeout. */
-    private void voted(long nanos) {
-        votedNanos = System.nanoTime();
-        long millis = Math.min(20_000, 10 * TimeUnit.NANOSECONDS.toMillis(nanos));
-        node().getRaftOptions().setMaxElectionDelayMs((int) Math.max(DELAY_MILLIS, millis));
+    // ------------------------------------------------------------------------------------------ failures
+
+    private ExplainedException withAdvice(Throwable damage) {
+        return new ExplainedException(
+                damage.getMessage() + ". If the other nodes work, delete " + directory.getParent()
+                        + ", start this node again, and run: claviger cluster replace " + self.node(),
+                damage);
     }
 
-    /** Runs ten times a second, on a thread that may wait for the lock of the node. */
-    private void watch() {
-        if (!leader.isEmpty() && System.nanoTime() - votedNanos > TimeUnit.SECONDS.toNanos(10)) {
-            node().getRaftOptions().setMaxElectionDelayMs(DELAY_MILLIS);
+    private final class DiskEvents implements JournalStorage.Listener {
+        @Override
+        public void diskFull(boolean full) {
+            replica.diskFull(full);
         }
-        boolean isFull = storage.isDiskFull();
-        if (isFull && !wasFull && leads) {
-            node().transferLeadershipTo(PeerId.ANY_PEER);
+
+        @Override
+        public void failed(Throwable cause) {
+            fail(cause);
         }
-        wasFull = isFull;
     }
 
-    private NodeImpl node() {
-        return Objects.requireNonNull(node, "this node belongs to no cluster yet");
-    }
-
-    private void receive(String peer, byte[] request, Consumer<byte[]> answer) {
-        heardNanos.put(peer, System.nanoTime());
-        PortRpc.receive(node(), request, answer, slow);
-    }
-
-    private synchronized void open(UUID group, Configuration first) throws IOException {
-        if (node != null) {
+    private void fail(Throwable cause) {
+        if (closed.get() || !failure.compareAndSet(null, cause) || !isStarted) {
             return;
         }
-        // JRaft refuses a name that begins with a digit.
-        String name = "g" + group;
-        Path files = directory.resolve(FormerJournal.ENGINE);
-        NodeOptions options = new PortRpc.Options(port);
-        options.setInitialConf(first);
-        options.setFsm(new Machine());
-        options.setLogUri(files.resolve("journal").toString());
-        options.setRaftMetaUri(options.getLogUri());
-        options.setSnapshotUri(files.resolve("snapshot").toString());
-        options.setSnapshotIntervalSecs(0); // NodeMachine asks for snapshots.
-        options.setElectionTimeoutMs(ELECTION_MILLIS);
-        options.setRpcDefaultTimeout(30_000); // NodePort notices a dead connection by itself.
-        options.setRpcProcessorThreadPoolSize(6);
-        options.setTimerPoolSize(1);
-        options.setDisableCli(true);
-        options.setCatchupMargin(16);
-        options.getRaftOptions().setMaxElectionDelayMs(DELAY_MILLIS);
-        options.getRaftOptions().setElectionHeartbeatFactor(ELECTION_MILLIS / BEAT_MILLIS);
-        options.getRaftOptions().setDisruptorBufferSize(1024);
-        options.setServiceFactory(new DefaultJRaftServiceFactory() {
-            @Override
-            public LogStorage createLogStorage(String uri, RaftOptions unused) {
-                return storage;
-            }
-
-            @Override
-            public RaftMetaStorage createRaftMetaStorage(String uri, RaftOptions unused) {
-                return storage.votes(RaftLog.this::voted);
-            }
-        });
-        // JRaft's own pool can refuse a task, and then replication stops for ever (its issue 1271). This one cannot.
-        if (GROUPS.add(group)) {
-            ThreadPoolsFactory.registerThreadPool(name, TASKS);
-        }
-        PeerId id = PortRpc.peer(self);
-        NodeManager.getInstance().addAddress(id.getEndpoint());
-        NodeImpl opened = new NodeImpl(name, id);
-        node = opened;
-        if (!opened.init(options)) {
-            throw new IOException("the log in " + files + " cannot be opened");
-        }
-        port.join(group.toString());
-        watcher.scheduleWithFixedDelay(this::watch, BEAT_MILLIS, BEAT_MILLIS, TimeUnit.MILLISECONDS);
+        boolean isDamage = cause instanceof CorruptDataException || cause instanceof DamagedLogException;
+        Throwable reported = isDamage ? withAdvice(cause) : cause;
+        log.error("The log of the cluster has failed", reported);
+        replica.failed(reported);
+        pending.failAll(reported);
     }
 
-    private final class Machine extends NodeMachine {
-        Machine() {
-            super(replica, slow);
-        }
+    boolean isClosed() {
+        return closed.get();
+    }
 
-        /** After a refused entry, JRaft may accept the next one. The sequencer would take it for the refused one. */
-        @Override
-        boolean isOwn(@Nullable Closure done) {
-            if (done instanceof Appended own && own.number == applied + 1) {
-                applied = own.number;
-                return true;
+    /** Returns whether the log has ended by itself. */
+    boolean hasFailed() {
+        return failure.get() != null;
+    }
+
+    // ------------------------------------------------------------------------------------------ members
+
+    /**
+     * Continues as a member of a group. <b>Blocks</b> until the snapshot is loaded.
+     *
+     * @throws IOException if the snapshot is damaged, or the journal is gone. Then this node does not know its votes
+     */
+    void resume(UUID group) throws IOException {
+        if (storage.content().isEmpty()) {
+            throw withAdvice(new IOException("the journal of this node is missing"));
+        }
+        open(group, false);
+    }
+
+    /** Waits for a group to add this node. <b>Blocks</b> until the disk is ready for that. */
+    void join(UUID group) throws IOException {
+        if (storage.content().isEmpty() && !storage.vote(0, PeerId.emptyPeer())) {
+            throw new IOException("the journal cannot be written");
+        }
+        open(group, false);
+    }
+
+    /**
+     * Founds a group, of which this node is the only member for now. <b>Blocks</b> until this is on the disk.
+     *
+     * @throws IOException if that takes more than some seconds. Then this method must be called again
+     */
+    void found(UUID group) throws IOException {
+        open(group, true);
+        if (!waitUntil(this::leads, FOUND_MILLIS)) {
+            throw new IOException("the disk is slow");
+        }
+    }
+
+    private synchronized void open(UUID group, boolean founds) throws IOException {
+        if (!node.isOpen()) {
+            try {
+                node.open(founds);
+            } catch (CorruptDataException damaged) {
+                throw withAdvice(Objects.requireNonNullElse(failure.get(), damaged));
             }
-            return false;
+            isStarted = true;
+            members.update();
+            watcher.scheduleWithFixedDelay(this::watch, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
         }
+        port.join(group.toString());
+    }
 
-        @Override
-        void snapshotIsDue() {
-            node().snapshot(status -> {});
-        }
+    /** Asks another node a question, see {@link NodePort#ask}. */
+    @Override
+    public String ask(ServerAddress other, String question, int seconds) throws IOException {
+        return port.ask(other, question, seconds);
+    }
 
-        @Override
-        public void onLeaderStart(long term) {
-            leader = self.peer();
-            leads = true;
-            elections.leading();
-        }
+    /** Returns the members as far as this node knows them, with the addresses to which their messages are sent. */
+    @Override
+    public List<Member> members() {
+        return members.current();
+    }
 
-        @Override
-        public void onLeaderStop(Status status) {
-            leads = false;
-            leader = "";
-            elections.following();
-        }
+    /** Returns the members with the addresses in the log. */
+    @Override
+    public List<Member> joinedMembers() {
+        return members.joined();
+    }
 
-        @Override
-        public void onStartFollowing(LeaderChangeContext change) {
-            leader = PortRpc.member(change.getLeaderId().getEndpoint()).peer();
-            elections.ledBy(leader);
-        }
+    /** Sends the messages for a member to its address, until this node ends. */
+    @Override
+    public void redirect(Member moved) {
+        port.redirect(moved);
+    }
 
-        @Override
-        public void onStopFollowing(LeaderChangeContext change) {
-            leader = "";
-        }
+    /** Returns the members with their state. Only the leader hears from all of them. */
+    List<ClusterControl.Node> nodes() {
+        return members().stream()
+                .map(this::state)
+                .sorted(Comparator.comparing(ClusterControl.Node::name))
+                .toList();
+    }
 
-        @Override
-        public void onError(RaftException broken) {
-            failed = true;
-            replica.failed(broken);
+    private ClusterControl.Node state(Member member) {
+        boolean isSelf = member.peer().equals(self.peer());
+        return new ClusterControl.Node(
+                member.node(),
+                member.address().toString(),
+                member.peer().equals(leader()),
+                isSelf ? 0 : contacts.silentMillis(member.peer()),
+                isSelf ? storage.content().last() : contacts.of(member.peer()).stored());
+    }
+
+    /**
+     * Replaces the members of the group. <b>Blocks</b> until the new members have all data.
+     *
+     * @param former the members that the caller has seen
+     * @throws IOException if the members have changed since, this server does not lead, or a new member does not answer
+     */
+    void setMembers(List<Member> former, List<Member> next) throws IOException {
+        members.replace(former, next);
+    }
+
+    // ------------------------------------------------------------------------------------------ the leader
+
+    private void watch() {
+        try {
+            node.adjust();
+            members.update();
+            snapshots.requestIfDue(done -> raft().snapshot(done));
+            Optional<Member> better = succession.successor(
+                    leads() ? members.joined() : List.of(), storage.content().last());
+            if (better.isPresent()) {
+                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs";
+                log.warn(
+                        "The disk of this node {}. Node {} takes the lead",
+                        disk,
+                        better.get().node());
+                transferTo(better.get());
+            }
+        } catch (RuntimeException broken) {
+            fail(broken);
         }
+    }
+
+    private boolean isAllowed(Member to, Message request) {
+        if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
+            return succession.mayStand(timeout.leaderlessNanos());
+        }
+        return !(request instanceof TimeoutNowRequest) || succession.mayTakeOver(to, members.joined());
+    }
+
+    private void transferTo(Member next) {
+        raft().transferLeadershipTo(PortRpc.peer(next));
+    }
+
+    /** Lets another node lead, if one answers. <b>Blocks</b> until it does, for 1.5 seconds at most. */
+    void passLeadershipOn() {
+        Optional<Member> next = contacts.best(members.joined());
+        if (leads() && next.isPresent() && !closed.get()) {
+            slow.execute(() -> transferTo(next.get()));
+            waitUntil(() -> !leads() && !leader().isEmpty(), PASS_ON_MILLIS);
+        }
+    }
+
+    private static boolean waitUntil(BooleanSupplier condition, long millis) {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        try {
+            while (!condition.getAsBoolean() && System.nanoTime() - end < 0) {
+                Thread.sleep(1);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return condition.getAsBoolean();
+    }
+
+    /** Returns whether this node leads, so that it may append entries. */
+    boolean leads() {
+        return leadership.leads();
+    }
+
+    /** Returns the id of the leader; empty if this node knows none. */
+    String leader() {
+        return leadership.leader();
+    }
+
+    /** Returns how long this node has not heard from the leader; 0 if it leads. */
+    long silentMillis() {
+        return leads() ? 0 : contacts.silentMillis(leader());
     }
 
     // ------------------------------------------------------------------------------------------ entries
 
-    private final class Appended implements Closure {
-        final long number = appended.incrementAndGet();
-        final CompletableFuture<Void> result = new CompletableFuture<>();
-
-        @Override
-        public void run(Status status) {
-            pending.remove(result);
-            if (status.isOk()) {
-                result.complete(null);
-                return;
-            }
-            result.completeExceptionally(new RejectedExecutionException(status.getErrorMsg()));
-            if (leads && node().isLeader()) {
-                // The sequencer has stopped at this gap, so another one must begin.
-                elections.following();
-                elections.leading();
-            }
-        }
+    @Override
+    public void start(Replica state) {
+        // The log starts when it has a group, since other nodes may send entries from then on.
     }
 
     @Override
     public CompletionStage<Void> append(byte[] entry) {
-        Appended done = new Appended();
-        pending.add(done.result);
-        try {
-            node().apply(new Task(ByteBuffer.wrap(replica.stamp(entry)), done));
-        } catch (IllegalStateException closing) {
-            done.result.completeExceptionally(new RejectedExecutionException(closing));
-        }
-        return done.result;
+        return pending.append(replica.stamp(entry), raft()::apply);
     }
 
+    private void refused() {
+        if (raft().isLeader()) {
+            leadership.restart();
+        }
+    }
+
+    /**
+     * Waits until the entries are confirmed that this node has appended so far. <b>Blocks</b>, unless this node stops
+     * leading. A sequencer must not begin earlier: it would take them for its own.
+     */
     void settle() {
-        CompletableFuture.allOf(pending.toArray(new CompletableFuture<?>[0]))
-                .exceptionally(refused -> null)
-                .join();
-        applied = appended.get();
+        pending.settle();
     }
 
     @Override
     public CompletionStage<Void> readBarrier() {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        node().readIndex(new byte[0], new ReadIndexClosure() {
-            @Override
-            public void run(Status status, long index, byte[] context) {
-                if (status.isOk() && leads) {
-                    done.complete(null);
-                } else {
-                    done.completeExceptionally(new RejectedExecutionException(status.getErrorMsg()));
+        return reads.next();
+    }
+
+    private CompletionStage<Void> checkLead() {
+        CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+        try {
+            // Without a timeout, because the calls have one.
+            raft().readIndex(new byte[0], new ReadIndexClosure(-1) {
+                @Override
+                public void run(Status status, long index, byte[] context) {
+                    confirmed.complete(status.isOk());
                 }
-            }
-        });
-        return done;
+            });
+        } catch (IllegalStateException closing) {
+            confirmed.complete(false);
+        }
+        return confirmed
+                .thenCompose(isOk -> isOk ? members.settled() : confirmed)
+                .thenAccept(isOk -> {
+                    if (!isOk || !leads()) {
+                        throw new RejectedExecutionException("this node may no longer lead the cluster");
+                    }
+                });
     }
 
     @Override
@@ -324,141 +430,16 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     }
 
     @Override
-    public void start(Replica state) {}
-
-    // ------------------------------------------------------------------------------------------ members
-
-    void resume(UUID group) throws IOException {
-        if (storage.isNew()) {
-            throw new ExplainedException("the journal of this node is missing. " + replaceAdvice());
-        }
-        open(group, new Configuration());
-    }
-
-    void join(UUID group) {
-        try {
-            if (storage.isNew() && !storage.vote(0, PeerId.emptyPeer())) {
-                throw new IOException("the journal cannot be written");
-            }
-            open(group, new Configuration());
-        } catch (IOException unusable) {
-            throw new java.io.UncheckedIOException(unusable);
-        }
-    }
-
-    void found(UUID group, ServerAddress address) throws IOException {
-        open(group, new Configuration(List.of(PortRpc.peer(self))));
-        if (!waitUntil(() -> leads, 5_000)) {
-            throw new IOException("the disk is slow");
-        }
-    }
-
-    private static boolean waitUntil(BooleanSupplier condition, long millis) {
-        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        while (!condition.getAsBoolean() && System.nanoTime() < end) {
-            java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
-        }
-        return condition.getAsBoolean();
-    }
-
-    @Override
-    public String ask(ServerAddress other, String question, int seconds) throws IOException {
-        return port.ask(other, question, seconds);
-    }
-
-    @Override
-    public void redirect(Member moved) {
-        port.redirect(moved);
-    }
-
-    @Override
-    public List<Member> members() {
-        return joinedMembers().stream().map(port::located).toList();
-    }
-
-    @Override
-    public List<Member> joinedMembers() {
-        NodeImpl open = node;
-        Configuration current = open == null ? null : open.getCurrentConf();
-        return current == null
-                ? List.of()
-                : current.getPeers().stream()
-                        .map(peer -> PortRpc.member(peer.getEndpoint()))
-                        .sorted(Comparator.comparing(Member::peer))
-                        .toList();
-    }
-
-    /** The product takes the silence and the stored entry of each member from the answers that pass PortRpc. */
-    List<ClusterControl.Node> nodes() {
-        return members().stream()
-                .map(each -> new ClusterControl.Node(each.node(), each.address().toString(), each.equals(self), 0, 0))
-                .toList();
-    }
-
-    synchronized void setMembers(List<Member> former, List<Member> members) throws IOException {
-        if (!members().equals(former)) {
-            throw new IOException("the members have changed meanwhile");
-        }
-        // To JRaft, a member with another address would be another member.
-        List<Member> joined = joinedMembers();
-        Configuration next = new Configuration(members.stream()
-                .map(member -> joined.stream()
-                        .filter(known -> known.peer().equals(member.peer()))
-                        .findFirst()
-                        .orElse(member))
-                .map(PortRpc::peer)
-                .toList());
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        Status status;
-        do {
-            // JRaft gives up if a new member is silent for one election timeout, and a cold JVM can be.
-            CompletableFuture<Status> done = new CompletableFuture<>();
-            node().changePeers(next, done::complete);
-            status = done.join();
-        } while (status.getRaftError() == RaftError.ECATCHUP && System.nanoTime() < end);
-        if (!status.isOk()) {
-            throw new IOException("the nodes do not agree: " + status.getErrorMsg());
-        }
-    }
-
-    String leader() {
-        return leader;
-    }
-
-    long silentMillis() {
-        long now = System.nanoTime();
-        return leads ? 0 : TimeUnit.NANOSECONDS.toMillis(now - heardNanos.getOrDefault(leader, now));
-    }
-
-    boolean isClosed() {
-        return watcher.isShutdown();
-    }
-
-    boolean hasFailed() {
-        return failed;
-    }
-
-    boolean leads() {
-        return leads;
-    }
-
-    void passLeadershipOn() {
-        if (leads && node().transferLeadershipTo(PeerId.ANY_PEER).isOk()) {
-            waitUntil(() -> !leader.isEmpty() && !leads, 1_500);
-        }
-    }
-
-    @Override
     public void close() {
-        watcher.shutdownNow();
-        NodeImpl open = node;
-        if (open != null) {
-            CompletableFuture<Status> ended = new CompletableFuture<>();
-            open.shutdown(ended::complete);
-            waitUntil(ended::isDone, 5_000);
+        if (closed.getAndSet(true)) {
+            return;
         }
+        // Without an interrupt, which would close the file that a thread is writing.
+        watcher.shutdown();
+        node.close(slow);
         port.close();
-        storage.shutdown();
-        loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        storage.journal().close();
+        pending.failAll(new RejectedExecutionException("the log is closed"));
+        slow.shutdown();
     }
 }

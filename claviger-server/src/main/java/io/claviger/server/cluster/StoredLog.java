@@ -10,7 +10,6 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.StateCopy;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -89,17 +88,11 @@ record StoredLog(StateCopy state, LogId base, List<LogEntry> entries) {
             }
             if (id.getIndex() > last.getIndex()) {
                 if (entry.getType() == EntryType.ENTRY_TYPE_DATA) {
-                    state.apply(id.getIndex(), bytes(entry.getData()));
+                    state.apply(id.getIndex(), JournalStorage.bytes(entry.getData()));
                 }
                 last = id;
             }
         }
         return last;
-    }
-
-    private static byte[] bytes(ByteBuffer data) {
-        byte[] bytes = new byte[data.remaining()];
-        data.duplicate().get(bytes);
-        return bytes;
     }
 }

@@ -31,6 +31,7 @@ final class DiskSpace {
     private final Replica replica;
     private final LogThreads threads;
     private volatile CompletableFuture<SegmentWriter> next = new CompletableFuture<>();
+    private volatile long outsideBytes;
 
     // Only the thread that allocates disk space writes this field.
     private volatile boolean full;
@@ -68,8 +69,28 @@ final class DiskSpace {
         return full;
     }
 
+    /** Keeps space for a snapshot that is stored outside the log, too. */
+    void reserveFor(long snapshotBytes) {
+        outsideBytes = snapshotBytes;
+        check();
+    }
+
+    /** Writes a snapshot. If that fails, frees the reserve, and tries once more. */
+    void writeWithReserve(Writing snapshot) throws IOException {
+        try {
+            snapshot.write();
+        } catch (IOException noSpace) {
+            if (!freeReserve()) {
+                throw noSpace;
+            }
+            snapshot.write();
+        } finally {
+            check();
+        }
+    }
+
     /** Deletes the reserve. Returns false if it does not exist. */
-    synchronized boolean freeReserve() throws IOException {
+    private synchronized boolean freeReserve() throws IOException {
         return disk.delete(reserve);
     }
 
@@ -126,7 +147,7 @@ final class DiskSpace {
 
     /** Frees space for one segment. The reserve got its size when the log was shorter, so this starts from its present size. */
     private synchronized void shrinkReserve() throws IOException {
-        long least = snapshots.newestBytes() + segments.segmentBytes();
+        long least = newestBytes() + segments.segmentBytes();
         try (SeekableByteChannel file = openReserve()) {
             long smaller = Math.max(least, file.size() - segments.segmentBytes());
             if (file.size() > smaller) {
@@ -141,7 +162,11 @@ final class DiskSpace {
 
     /** Returns the longest possible length of the next snapshot: the newest one, and all entries since. */
     private long snapshotBytes() throws IOException {
-        return snapshots.newestBytes() + segments.closedBytes(snapshots.newest()) + segments.segmentBytes();
+        return newestBytes() + segments.closedBytes(snapshots.newest()) + segments.segmentBytes();
+    }
+
+    private long newestBytes() throws IOException {
+        return snapshots.newestBytes() + outsideBytes;
     }
 
     private void report(@Nullable IOException noSpace) {

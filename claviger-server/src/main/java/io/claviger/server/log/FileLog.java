@@ -1,5 +1,6 @@
 package io.claviger.server.log;
 
+import com.alipay.sofa.jraft.core.State;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -247,20 +248,19 @@ public final class FileLog implements ReplicatedLog {
      * @param snapshot writes the snapshot. It is called again if the disk was full and the log could free some space
      */
     public synchronized void storeSnapshot(long index, Snapshot snapshot) throws IOException {
-        DiskSpace available = started(space);
+        DiskSpace available = space();
         if (closed.get()) {
             throw new IOException("the log is closed");
         }
-        try {
-            snapshots.store(index, snapshot);
-        } catch (IOException noSpace) {
-            if (!available.freeReserve()) {
-                throw noSpace;
-            }
-            snapshots.store(index, snapshot);
-        } finally {
-            available.check();
-        }
+        available.writeWithReserve(() -> snapshots.store(index, snapshot));
+    }
+
+    Segments segments() {
+        return segments;
+    }
+
+    DiskSpace space() {
+        return started(space);
     }
 
     @Override

@@ -77,6 +77,16 @@ final class SegmentReader {
         return index;
     }
 
+    /** Returns a durable entry and those after it. A server may be writing to the end of this segment now. */
+    List<byte[]> entriesFrom(long firstIndex, long index) throws DamagedLogException {
+        List<byte[]> entries = blocks.stream()
+                .flatMap(block -> block.entries().stream())
+                .skip(index - firstIndex)
+                .toList();
+        requireIntact(!entries.isEmpty(), end);
+        return entries;
+    }
+
     /**
      * Opens the newest segment for more blocks, and deletes an incomplete block.
      *

@@ -3,6 +3,7 @@ package io.claviger.server.log;
 import io.claviger.server.log.ReplicatedLog.State;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.NavigableSet;
 
 /**
@@ -39,6 +40,20 @@ final class Segments {
     long closedBytes(long after) {
         Long first = firstIndices.floor(after + 1);
         return first == null ? 0 : (firstIndices.tailSet(first).size() - 1L) * segmentBytes;
+    }
+
+    /** Returns how many segments are closed. */
+    int closedCount() {
+        return firstIndices.size() - 1;
+    }
+
+    /** Returns a durable entry, and those after it in the same segment. */
+    List<byte[]> readFrom(long index) throws IOException {
+        Long first = firstIndices.floor(index);
+        if (first == null) {
+            throw missing(index);
+        }
+        return read(first).entriesFrom(first, index);
     }
 
     /** Opens the newest segment for more entries, as {@link SegmentReader#openForAppend} describes. */

@@ -12,8 +12,8 @@ import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.StateCopy;
+import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.NodeUpgrade;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -219,9 +219,10 @@ class FormerJournalTest {
                 engine.restore(0, ByteBuffer.wrap(Files.readAllBytes(Path.of(reader.getPath(), NodeMachine.FILE))));
             }
         }
-        JournalStorage journal = new JournalStorage(files.resolve("journal"), new LoggedState(failure -> {}));
+        JournalStorage journal =
+                new JournalStorage(CallerLog.open(files.resolve("journal")), new JournalContent(), new DiskEvents());
         try {
-            assertThat(journal.isNew()).isFalse();
+            assertThat(journal.content().isEmpty()).isFalse();
             assertThat(journal.getFirstLogIndex()).isEqualTo(snapshot.getLastIncludedIndex() + 1);
             List<LogEntry> entries = new ArrayList<>();
             for (long index = journal.getFirstLogIndex(); index <= journal.getLastLogIndex(); index++) {
@@ -237,9 +238,9 @@ class FormerJournalTest {
             if (!engine.isEmpty()) {
                 engine.writeTo(state);
             }
-            return new Translated(journal.votes(nanos -> {}).getTerm(), snapshot, entries, state.toString(ISO_8859_1));
+            return new Translated(journal.content().vote().term(), snapshot, entries, state.toString(ISO_8859_1));
         } finally {
-            journal.shutdown();
+            journal.journal().close();
         }
     }
 }

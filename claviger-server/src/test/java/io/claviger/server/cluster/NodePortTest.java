@@ -1,32 +1,42 @@
 package io.claviger.server.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.net.Transport;
-import io.netty.channel.EventLoopGroup;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connects two nodes, and refuses programs that do not belong to their cluster. */
+@Timeout(60)
 class NodePortTest {
     @TempDir
     Path folder;
 
-    private final EventLoopGroup loop = Transport.newLoops(1, "test");
+    private final List<NodePort> ports = new ArrayList<>();
+    private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
     private final ServerAddress address = freeAddress();
 
     NodePortTest() throws IOException {}
@@ -38,18 +48,112 @@ class NodePortTest {
     }
 
     private NodePort open(String peer, ServerAddress at, @Nullable NodeTls tls) throws IOException {
-        return new NodePort(
-                peer,
-                at,
-                loop,
-                tls,
-                question -> "answer to " + question,
-                (sender, request, answer) -> answer.accept(request));
+        NodePort port = new NodePort(new Member(peer, at), tls, question -> "answer to " + question, new Echo());
+        ports.add(port);
+        return port;
+    }
+
+    /** Answers each call with its request, except an empty one. */
+    private final class Echo implements NodePort.Receiver {
+        @Override
+        public void receive(String peer, byte[] request, Consumer<byte[]> answer) {
+            events.add(peer + " " + Arrays.toString(request));
+            if (request.length > 0) {
+                answer.accept(request);
+            }
+        }
+
+        @Override
+        public void disconnected(String peer) {
+            events.add(peer + " disconnected");
+        }
     }
 
     @AfterEach
     void end() {
-        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        ports.forEach(NodePort::close);
+    }
+
+    private NodePort member(String peer, ServerAddress at) throws IOException {
+        NodePort port = open(peer, at, null);
+        port.join("group");
+        return port;
+    }
+
+    private CompletableFuture<byte[]> call(NodePort from, long millis, byte... request) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        from.call(new Member("a-1", address), request, millis, answer);
+        return answer;
+    }
+
+    @Test
+    void callsArriveInTheirOrder_andEachGetsItsOwnAnswer() throws Exception {
+        member("a-1", address);
+        NodePort other = member("b-1", freeAddress());
+        List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+        for (byte i = 0; i < 100; i++) {
+            call(other, 30_000);
+            answers.add(call(other, 30_000, i));
+        }
+        for (byte i = 0; i < 100; i++) {
+            assertThat(answers.get(i).get()).containsExactly(i);
+            assertThat(List.of(events.take(), events.take())).containsExactly("b-1 []", "b-1 [" + i + "]");
+        }
+    }
+
+    @Test
+    void aLostConnectionFailsItsCalls_andTheNextCallConnectsAgain() throws Exception {
+        NodePort node = member("a-1", address);
+        NodePort other = member("b-1", freeAddress());
+        CompletableFuture<byte[]> unanswered = call(other, 600_000);
+        assertThat(events.take()).isEqualTo("b-1 []");
+        node.close();
+        ports.remove(node);
+        assertThatThrownBy(unanswered::get).hasCauseInstanceOf(IOException.class);
+        assertThat(arrives(other, "a-1")).isFalse();
+        member("a-1", address);
+        assertThat(arrives(other, "a-1")).isTrue();
+    }
+
+    @Test
+    void aNodeHearsThatItsCallerIsGone() throws Exception {
+        member("a-1", address);
+        NodePort other = member("b-1", freeAddress());
+        assertThat(arrives(other, "a-1")).isTrue();
+        other.close();
+        ports.remove(other);
+        assertThat(List.of(events.take(), events.take())).containsExactly("b-1 [1]", "b-1 disconnected");
+    }
+
+    @Test
+    void aCallWithoutAnAnswerEnds() throws Exception {
+        member("a-1", address);
+        assertThatThrownBy(call(member("b-1", freeAddress()), 1)::get).hasCauseInstanceOf(TimeoutException.class);
+    }
+
+    @Test
+    void callsFollowAMemberToAnotherAddress() throws Exception {
+        Member moved = new Member("a-1", freeAddress());
+        member("a-1", moved.address());
+        NodePort other = member("b-1", freeAddress());
+        assertThat(arrives(other, "a-1")).isFalse();
+        other.redirect(moved);
+        assertThat(arrives(other, "a-1")).isTrue();
+    }
+
+    @Test
+    void S12_aNodeOfTheFormerFormatIsRefused() throws Exception {
+        member("a-1", address);
+        try (Socket former = new Socket(address.host(), address.port())) {
+            byte[] hello = "hgroup\nb-1\na-1".getBytes(UTF_8);
+            former.getOutputStream()
+                    .write(ByteBuffer.allocate(Integer.BYTES + hello.length)
+                            .putInt(hello.length)
+                            .put(hello)
+                            .array());
+            assertThat(former.getInputStream().read()).isEqualTo(-1);
+        }
+        assertThat(events).isEmpty();
     }
 
     private boolean arrives(NodePort from, String to) {

@@ -1,0 +1,96 @@
+package io.claviger.server.cluster;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.error.RaftError;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The members of the group. Readers get a copy, because JRaft's own list waits for the disk. Thread-safe.
+ *
+ * <p>The log keeps the address with which a member joined. Messages can be sent to another one.
+ */
+final class MemberList {
+    /** How long a new member may stay silent. */
+    private static final long JOIN_NANOS = 20_000_000_000L;
+
+    private final RaftNode node;
+    private final NodePort port;
+    private volatile List<Member> joined = List.of();
+    private volatile @Nullable Change change;
+
+    /** A change that is under way. */
+    private record Change(List<Member> former, CompletableFuture<Status> done) {}
+
+    MemberList(RaftNode node, NodePort port) {
+        this.node = node;
+        this.port = port;
+    }
+
+    /** Updates the copy. <b>Blocks</b> while a vote is written. */
+    void update() {
+        synchronized (node) {
+            joined = node.members();
+        }
+    }
+
+    /** Returns the members with the addresses in the log. */
+    List<Member> joined() {
+        return joined;
+    }
+
+    /** Returns the members with the addresses to which their messages are sent. */
+    List<Member> current() {
+        return joined.stream().map(port::routed).toList();
+    }
+
+    /** Returns a member as the log names it, or would name it. */
+    Member named(Member member) {
+        return joined.stream()
+                .filter(known -> known.peer().equals(member.peer()))
+                .findFirst()
+                .orElse(member);
+    }
+
+    /** See {@link RaftLog#setMembers}. */
+    synchronized void replace(List<Member> former, List<Member> members) throws IOException {
+        update();
+        if (!current().equals(former)) {
+            throw new IOException("the members have changed meanwhile");
+        }
+        members.forEach(port::redirect);
+        Configuration next = new Configuration(
+                members.stream().map(this::named).map(PortRpc::peer).toList());
+        long end = System.nanoTime() + JOIN_NANOS;
+        Status status;
+        do {
+            // JRaft gives up if a new member is silent for one election timeout, and a cold JVM can be.
+            CompletableFuture<Status> done = new CompletableFuture<>();
+            change = new Change(joined, done);
+            node.get().changePeers(next, done::complete);
+            status = done.join();
+        } while (status.getRaftError() == RaftError.ECATCHUP && System.nanoTime() - end < 0);
+        change = null;
+        update();
+        if (!status.isOk()) {
+            boolean isSilent = status.getRaftError() == RaftError.ECATCHUP;
+            throw new IOException(
+                    "the nodes do not agree: " + (isSilent ? "the new node does not answer" : status.getErrorMsg()));
+        }
+    }
+
+    /**
+     * Completes with true when the majority that has just confirmed a read is known to be enough. During a change, JRaft
+     * asks only the new members, though the former ones could have elected another leader.
+     */
+    CompletionStage<Boolean> settled() {
+        Change current = change;
+        return current == null || node.members().equals(current.former)
+                ? CompletableFuture.completedFuture(true)
+                : current.done.thenApply(Status::isOk);
+    }
+}
