@@ -15,6 +15,11 @@ interface ClaimHandle {
 
     boolean isHeld();
 
+    /** Returns whether this is a request, and not a lease. The result never changes. */
+    default boolean isRequest() {
+        return false;
+    }
+
     /**
      * Called on a new connection. A waiting request is sent again, because the notification of its grant may have been lost with the old
      * connection.

@@ -10,20 +10,40 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** The waiting requests and the grants of a client, by their owner keys. Passes the session's events on to them. Thread-safe. */
 final class Claims implements SessionListener {
     private final Map<OwnerKey, ClaimHandle> byKey = new ConcurrentHashMap<>();
+    private final AtomicInteger requests = new AtomicInteger();
+    private final AtomicInteger grants = new AtomicInteger();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** Registers a claim. The caller then checks {@link #isClosed}, because {@link #close} may have missed the claim. */
     void remember(OwnerKey key, ClaimHandle claim) {
-        byKey.put(key, claim);
+        count(claim, 1);
+        count(byKey.put(key, claim), -1);
     }
 
     void forget(OwnerKey key) {
-        byKey.remove(key);
+        count(byKey.remove(key), -1);
+    }
+
+    private void count(@Nullable ClaimHandle claim, int change) {
+        if (claim != null) {
+            (claim.isRequest() ? requests : grants).addAndGet(change);
+        }
+    }
+
+    @Override
+    public boolean holds() {
+        return grants.get() > 0;
+    }
+
+    @Override
+    public boolean awaitsGrant() {
+        return requests.get() > 0;
     }
 
     /** Returns the owner keys of all requests and leases that have not ended. */

@@ -16,7 +16,6 @@ import io.claviger.wire.ServerFrame;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +41,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
     private final SessionListener listener;
     private final Reconnection reconnection;
     private final Heartbeats heartbeats;
+    private final Pings pings;
+    private final Verification verification = new Verification();
     private final Runnable flushTask = this::flush;
     private final long ttlNanos;
 
@@ -59,8 +60,6 @@ final class ClientSession implements Outbox, Reconnection.Target {
     /** Whether the server has accepted this connection. */
     private boolean attached;
 
-    private int unverified;
-    private @Nullable SendTime afterVerification;
     private PendingRequest.@Nullable Failure ended;
 
     ClientSession(ClientSettings settings, TimeSource time, Connector connector, SessionListener listener) {
@@ -69,7 +68,9 @@ final class ClientSession implements Outbox, Reconnection.Target {
         this.connector = connector;
         this.listener = listener;
         this.ttlNanos = settings.sessionTtl().toNanos();
-        this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, new Beats());
+        Timers timers = new Timers();
+        this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
+        this.pings = new Pings(settings, time, connector::execute, listener, timers);
         this.queue = new SendQueue(heartbeats::sent);
         this.reconnection = new Reconnection(settings, time, connector::execute, this);
     }
@@ -156,11 +157,13 @@ final class ClientSession implements Outbox, Reconnection.Target {
             attached = false;
             stream = connector.open(server, receiver);
             SendTime now = now();
-            afterVerification = now;
             stream.send(queue.opening(opening(), now));
+            if (pings.areUsed()) {
+                stream.send(queue.ping());
+            }
+            List<OwnerKey> held = attaching ? listener.held() : List.of();
+            verification.begin(now, held.size());
             if (attaching) {
-                List<OwnerKey> held = listener.held();
-                unverified = held.size();
                 queue.startOver(held);
                 ready = true;
                 flush = beginFlush();
@@ -209,19 +212,11 @@ final class ClientSession implements Outbox, Reconnection.Target {
             // Outside the monitor, so that no caller waits meanwhile. Frames are made on the loop only, so the buffer
             // stays unchanged.
             to.send(frame);
+            pings.sent();
         }
     }
 
     // ------------------------------------------------------------------------------------------ receiving, on the loop
-
-    /** Returns whether a request that had to wait was granted. */
-    private static boolean isLateGrant(Response response) {
-        return response instanceof Response.Told told && told.sequence() == 0 && told.event() instanceof Event.Granted;
-    }
-
-    private static boolean isHeartbeat(Response response) {
-        return response instanceof Response.HeartbeatApplied;
-    }
 
     /** Receives the frames of one connection. Ignores them after a newer connection has replaced it. */
     private final class Incoming implements Connector.Listener {
@@ -243,23 +238,12 @@ final class ClientSession implements Outbox, Reconnection.Target {
                         false, "the server sent what the protocol does not allow: " + invalid.getMessage()));
                 return;
             }
-            // The new holder of a lock goes first, because other threads may wait for it. But a loss counts before a
-            // later grant, and other responses without a number may report a loss.
-            boolean grantsFirst =
-                    frame.responses().stream().allMatch(each -> each.sequence() != 0 || isLateGrant(each));
-            if (grantsFirst) {
-                deliver(frame, before, ClientSession::isLateGrant);
+            pings.received(frame.responses().isEmpty());
+            if (frame.responses().isEmpty()) {
+                heartbeats.serverRuns();
+                reconnection.serverRuns();
             }
-            deliver(frame, before, each -> !isHeartbeat(each) && !(grantsFirst && isLateGrant(each)));
-            // A step of the server may end a lease and confirm a heartbeat. The loss counts first (S7).
-            deliver(frame, before, ClientSession::isHeartbeat);
-        }
-
-        private void deliver(ServerFrame frame, @Nullable SendTime before, Predicate<Response> which) {
-            for (Response response : frame.responses()) {
-                if (!which.test(response)) {
-                    continue;
-                }
+            for (Response response : DeliveryOrder.of(frame.responses())) {
                 if (!isCurrent()) {
                     return;
                 }
@@ -356,8 +340,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
             attachment = 1;
             attached = true;
             ready = true;
-            base = afterVerification;
-            afterVerification = null;
+            base = verification.takeRenewal();
+            pings.start();
             flush = beginFlush();
         }
         heartbeats.start(base == null ? now() : base);
@@ -371,6 +355,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
     private void attachedAgain() {
         synchronized (this) {
             attached = true;
+            pings.start();
         }
         reconnection.succeeded();
         heartbeats.beatAgain();
@@ -379,9 +364,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
 
     private void verified(Response.Verified answer) {
         answer.notHeld().forEach(key -> listener.lost(key, LossReason.REVOKED));
-        synchronized (this) {
-            unverified -= answer.asked();
-        }
+        verification.verified(answer.asked());
         confirmIfVerified();
     }
 
@@ -390,25 +373,17 @@ final class ClientSession implements Outbox, Reconnection.Target {
         synchronized (this) {
             SendTime sent = queue.timeOf(clientFrame);
             if (sent != null) {
-                afterVerification = sent;
+                verification.renewed(sent);
             }
         }
         confirmIfVerified();
     }
 
-    /**
-     * Renews the validity of the session and its grants, but only after the server has said which grants were lost without a connection.
-     */
     private void confirmIfVerified() {
-        SendTime base;
-        synchronized (this) {
-            if (unverified > 0 || afterVerification == null) {
-                return;
-            }
-            base = afterVerification;
-            afterVerification = null;
+        SendTime base = verification.takeRenewal();
+        if (base != null) {
+            heartbeats.renewed(base);
         }
-        heartbeats.renewed(base);
     }
 
     /** Handles the server's refusal to open or to continue the session. */
@@ -475,6 +450,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         stream = null;
         incoming = null;
         ready = false;
+        pings.stop();
         // If sending has failed with an exception, this is still set.
         flushing = false;
     }
@@ -507,7 +483,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
             dropped = forgetSession();
         }
         heartbeats.stop();
-        fail(dropped, Cause.SESSION_OVER, "the session has ended: " + reason);
+        PendingRequest.fail(dropped, Cause.SESSION_OVER, "the session has ended: " + reason);
         listener.sessionOver(reason);
     }
 
@@ -515,8 +491,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         List<PendingRequest> dropped = queue.clear();
         id = 0;
         attachment = 0;
-        unverified = 0;
-        afterVerification = null;
+        verification.clear();
         detach();
         return dropped;
     }
@@ -533,7 +508,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
                     request -> request.asked.elapsedNanos(time) >= limitNanos,
                     request -> id != 0 && request.givesBack());
         }
-        fail(stale, Cause.UNREACHABLE, trouble);
+        PendingRequest.fail(stale, Cause.UNREACHABLE, trouble);
     }
 
     @Override
@@ -553,7 +528,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         if (last != null) {
             connector.execute(last::end);
         }
-        fail(dropped, cause, message);
+        PendingRequest.fail(dropped, cause, message);
         if (cause == Cause.REFUSED) {
             listener.sessionOver(LossReason.SESSION_LOST);
         }
@@ -574,13 +549,13 @@ final class ClientSession implements Outbox, Reconnection.Target {
         return ready;
     }
 
-    private static void fail(List<PendingRequest> requests, Cause cause, String message) {
-        for (PendingRequest request : requests) {
-            if (!request.over) {
-                request.over = true;
-                request.answer.failed(request.failure(cause, message));
-            }
-        }
+    @Override
+    public boolean isAwaited() {
+        return listener.awaitsGrant() || hasRequests();
+    }
+
+    private synchronized boolean hasRequests() {
+        return queue.hasRequests();
     }
 
     @Override
@@ -593,15 +568,30 @@ final class ClientSession implements Outbox, Reconnection.Target {
         return reconnection.trouble();
     }
 
-    /** Acts on the timers of the heartbeats. */
-    private final class Beats implements Heartbeats.Listener {
+    /** Acts on the timers of the heartbeats and the pings. */
+    private final class Timers implements Heartbeats.Listener, Pings.Target {
+        @Override
+        public boolean awaitsResponse() {
+            return hasRequests() || heartbeats.isUnanswered() || verification.isPending();
+        }
+
+        @Override
+        public void ping() {
+            synchronized (ClientSession.this) {
+                if (stream != null) {
+                    stream.send(queue.ping());
+                }
+            }
+        }
+
         @Override
         public void due() {
             heartbeat();
         }
 
         @Override
-        public void stalled() {
+        public void silent() {
+            reconnection.serverIsSilent();
             dropStream(new Connector.Ending(false, "the server does not answer"));
         }
 

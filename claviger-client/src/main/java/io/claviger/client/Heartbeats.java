@@ -35,7 +35,7 @@ final class Heartbeats {
         void due();
 
         /** Called on the loop when a heartbeat has stayed unanswered for too long. */
-        void stalled();
+        void silent();
 
         /** Called on the loop when the session's validity has ended. */
         void expired(LossReason reason);
@@ -98,6 +98,17 @@ final class Heartbeats {
 
     synchronized void streamEnded() {
         unansweredSince = null;
+    }
+
+    /** Notes the answer to a ping. The server is only slow, so a new connection would not help. */
+    synchronized void serverRuns() {
+        if (unansweredSince != null) {
+            unansweredSince = SendTime.now(time);
+        }
+    }
+
+    synchronized boolean isUnanswered() {
+        return unansweredSince != null;
     }
 
     synchronized void beatAgain() {
@@ -186,7 +197,7 @@ final class Heartbeats {
             // another heartbeat.
             endIfOver();
         } else if (stalled) {
-            loop.execute(listener::stalled);
+            loop.execute(listener::silent);
         } else {
             listener.due();
         }

@@ -5,6 +5,7 @@ import io.claviger.engine.Event;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
+import java.util.List;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -105,5 +106,15 @@ final class PendingRequest {
 
     Failure failure(Cause cause, String message) {
         return new Failure(cause, sent != null, message);
+    }
+
+    /** Fails the requests that are not answered yet. */
+    static void fail(List<PendingRequest> requests, Cause cause, String message) {
+        for (PendingRequest request : requests) {
+            if (!request.over) {
+                request.over = true;
+                request.answer.failed(request.failure(cause, message));
+            }
+        }
     }
 }

@@ -9,7 +9,6 @@ import io.claviger.engine.Rejection;
 import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
-import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -19,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Connects a session to its servers, one after the other. The pauses between the rounds grow. A round itself has no pauses, so
  * that a dead node does not delay the way to the new leader (L7).
  *
+ * <p>A frozen server still accepts connections, and a running one may be slow: its disk, or the delay after a wrong password. The answer
+ * to a ping tells them apart. Each limit that a server exceeds grows, so that a slow server is reached in any case.
+ *
  * <p>The first session must open within the connect timeout. After that, the client reconnects for as long as it lives. A client that
  * connects on first use has no such timeout. If a server refuses this client, the attempts end as soon as there is no valid session left to
  * save. A full disk, full memory or the connection limit never ends them (L9).
@@ -26,6 +28,24 @@ import org.jspecify.annotations.Nullable;
 final class Reconnection {
     private static final long FIRST_DELAY_NANOS = 10_000_000L;
     private static final long MAX_DELAY_NANOS = 1_000_000_000L;
+
+    /** For this long after the end of a connection, a cluster may be electing its leader: 3 s. */
+    private static final long ELECTION_NANOS = 3_000_000_000L;
+
+    /** Meanwhile the pauses grow only for this many rounds: to 80 ms if a caller waits, and to 320 ms otherwise. */
+    private static final int AWAITED_ROUNDS = 3;
+
+    private static final int IDLE_ROUNDS = 5;
+
+    /** How long one of several servers may take to answer the first ping: 1 s. */
+    private static final long PING_NANOS = 1_000_000_000L;
+
+    /** How long one of several servers may take to accept the client if it is known to run: 5 s. */
+    private static final long SLOW_NANOS = 5_000_000_000L;
+
+    /** These limits double each time that a server exceeds them, but only this often. */
+    private static final int MAX_DOUBLINGS = 3;
+
     private static final Ending NO_RESPONSE = new Ending(false, "no response yet");
 
     /** The session that needs a connection. Only {@link #hasStream} is called under the monitor of the reconnection. */
@@ -41,6 +61,9 @@ final class Reconnection {
         /** Returns whether a session is open, and its validity has not ended. */
         boolean isAlive();
 
+        /** Returns whether a caller waits for a response or a grant. */
+        boolean isAwaited();
+
         /** Closes a connection that is of no use. The session continues. */
         void dropStream(Ending why);
 
@@ -52,7 +75,6 @@ final class Reconnection {
     }
 
     private final Target target;
-    private final List<ServerAddress> servers;
     private final TimeSource time;
     private final Executor loop;
     private final long timeoutNanos;
@@ -61,6 +83,8 @@ final class Reconnection {
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
     /** All fields below are guarded by this. */
+    private final ServerChoice servers;
+
     private SendTime begun;
 
     private TimeSource.@Nullable Timer timer;
@@ -69,12 +93,20 @@ final class Reconnection {
     private int failures;
     private boolean stopped;
 
+    /** Whether a server has accepted the latest attempt, and when the last such connection ended. */
+    private boolean accepted;
+
+    private @Nullable SendTime lost;
+
+    /** The number of the latest attempt whose server has answered a ping; 0 = none. */
+    private int pingedAttempt;
+
     /** Why the latest attempt failed. Never a refusal, because it may stand for a later attempt that got no response. */
     private Ending trouble = NO_RESPONSE;
 
     Reconnection(ClientSettings settings, TimeSource time, Executor loop, Target target) {
         this.target = target;
-        this.servers = settings.servers();
+        this.servers = new ServerChoice(settings.servers(), time);
         this.time = time;
         this.loop = loop;
         this.timeoutNanos = settings.connectTimeout().toNanos();
@@ -101,21 +133,35 @@ final class Reconnection {
     void succeeded() {
         synchronized (this) {
             failures = 0;
+            accepted = true;
+            servers.accepted();
             trouble = NO_RESPONSE;
             cancelTimer();
         }
         opened.complete(null);
     }
 
+    /** Notes that the server has answered a ping. */
+    synchronized void serverRuns() {
+        pingedAttempt = attempts;
+    }
+
+    /** Notes that the connection is about to be closed, because its server does not answer. */
+    synchronized void serverIsSilent() {
+        servers.silent();
+    }
+
     /** Handles a connection that ended or was never established, and plans the next attempt. */
     void failed(Ending ending) {
         long delay;
         boolean first = !opened.isDone();
+        boolean awaited = target.isAwaited();
         synchronized (this) {
+            lost = accepted ? SendTime.now(time) : lost;
             trouble = new Ending(false, ending.message(), ending.reason(), ending.full());
             cancelTimer();
             failures++;
-            delay = failures % servers.size() != 0 ? 0 : delayNanos(failures / servers.size() - 1);
+            delay = failures % servers.size() != 0 ? 0 : delayNanos(round(awaited));
         }
         if (ending.refused() && (first || !target.isAlive())) {
             giveUp(ending.toException());
@@ -165,7 +211,8 @@ final class Reconnection {
                 return;
             }
             limit = opened.isDone() ? attemptNanos : Math.min(attemptNanos, Math.max(1, leftNanos()));
-            server = servers.get(attempts % servers.size());
+            server = servers.next();
+            accepted = false;
             // The last attempt may be too short for a response. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();
             silence = cutShort ? trouble : new Ending(false, server + " does not answer");
@@ -177,24 +224,44 @@ final class Reconnection {
             // The first call also loads classes, which takes a while on a busy machine.
             begun = attempts == 1 ? SendTime.now(time) : begun;
         }
-        setTimer(() -> overdue(number, silence, limit), limit);
+        long firstLook = Math.min(limit, responseNanos(limit));
+        setTimer(() -> overdue(number, silence, limit, firstLook), firstLook);
     }
 
-    /**
-     * Gives up a connection that no server has accepted in time. A busy server gets more time for its response, but not while a session is
-     * alive: then a new connection may still save the session.
-     */
-    private void overdue(int number, Ending silence, long waitedNanos) {
+    /** Gives up a connection that no server has accepted in time. */
+    private void overdue(int number, Ending silence, long connectNanos, long waitedNanos) {
         synchronized (this) {
-            if (number != attempts || !target.hasStream()) {
-                // The connection ended just before this, and the timer for the next attempt must stay.
+            if (number != attempts || accepted || !target.hasStream()) {
+                // The attempt ended just before this, and the timer for the next attempt must stay.
                 return;
             }
         }
-        if (target.isConnecting() || target.isAlive()) {
-            target.dropStream(silence);
+        long limit = target.isConnecting() ? connectNanos : responseNanos(connectNanos);
+        if (waitedNanos < limit) {
+            setTimer(() -> overdue(number, silence, connectNanos, limit), limit - waitedNanos);
         } else {
-            setTimer(() -> target.dropStream(silence), waitedNanos * (ClientSettings.FIRST_RESPONSE_FACTOR - 1));
+            serverIsSilent();
+            target.dropStream(silence);
+        }
+    }
+
+    /** Returns how long the current server may take to accept the client, if its port has accepted the connection. */
+    private long responseNanos(long connectNanos) {
+        boolean alive = target.isAlive();
+        long patient = connectNanos * ClientSettings.FIRST_RESPONSE_FACTOR;
+        synchronized (this) {
+            int doublings = Math.min(servers.silences(), MAX_DOUBLINGS);
+            if (servers.size() == 1) {
+                // While a session is alive, a new connection may still save it.
+                return alive ? connectNanos << doublings : patient;
+            }
+            boolean runs = pingedAttempt == attempts;
+            if (!runs && pingedAttempt != 0 && opened.isDone()) {
+                return PING_NANOS << doublings;
+            }
+            // The servers may be too old to answer pings.
+            long first = runs || servers.wasAnySilent() ? Long.MAX_VALUE : ClientSettings.FIRST_SILENCE_NANOS;
+            return Math.min(first, opened.isDone() ? SLOW_NANOS << doublings : patient);
         }
     }
 
@@ -222,6 +289,13 @@ final class Reconnection {
             timer.cancel();
             timer = null;
         }
+    }
+
+    /** Returns the round whose pause is due. */
+    private int round(boolean awaited) {
+        int round = failures / servers.size() - 1;
+        boolean electing = servers.size() > 1 && lost != null && lost.elapsedNanos(time) < ELECTION_NANOS;
+        return electing ? Math.min(round, awaited ? AWAITED_ROUNDS : IDLE_ROUNDS) : round;
     }
 
     /**

@@ -89,6 +89,11 @@ final class RemoteRequest implements ClaimHandle {
         return false;
     }
 
+    @Override
+    public boolean isRequest() {
+        return true;
+    }
+
     CompletableFuture<Optional<Lease>> outcome() {
         return outcome;
     }

@@ -109,6 +109,11 @@ final class SendQueue {
         return end(begin);
     }
 
+    /** Makes a frame without requests, which the server answers at once. The buffer is valid until the next frame is made. */
+    ByteBuffer ping() {
+        return end(begin());
+    }
+
     private int begin() {
         out.clear(KEPT_BYTES);
         return ClientFrame.begin(++frame, unanswered.floor(), out);
@@ -136,6 +141,11 @@ final class SendQueue {
         unanswered.all().stream()
                 .filter(request -> request.sequence >= firstOfConnection)
                 .forEach(request -> request.sent = null);
+    }
+
+    /** Returns whether a numbered request is unsent or unanswered. */
+    boolean hasRequests() {
+        return !unsent.isEmpty() || unanswered.floor() + 1 < unanswered.nextNumber();
     }
 
     boolean hasNext() {

@@ -12,6 +12,12 @@ interface SessionListener {
     /** Returns the owner keys of all held grants. A new connection asks the server which of them are still held. */
     List<OwnerKey> held();
 
+    /** Returns whether there is a grant. Takes constant time. */
+    boolean holds();
+
+    /** Returns whether a request for a lock is not granted yet. Takes constant time. */
+    boolean awaitsGrant();
+
     /**
      * Called when a new connection continues the session. Waiting requests must be sent again, because notifications sent without a
      * connection are lost.

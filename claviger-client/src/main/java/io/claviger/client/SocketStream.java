@@ -104,7 +104,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
             transport = made;
             // Before anything is sent, so that the reader can watch for room in the socket.
             BackgroundThread.instance().add(this, opened);
-            loop.execute(this::sendUnsent);
+            loop.execute(this::sendFirst);
         } catch (IOException | RuntimeException failed) {
             end(ConnectionErrors.whileConnecting(server, failed));
         }
@@ -152,6 +152,16 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
         if (to != null) {
             BackgroundThread.instance().awaitRoom(this);
         }
+    }
+
+    /** Sends the first frames in one piece. The server does not read during its password check, but must see the first ping. */
+    private void sendFirst() {
+        ByteBuffer all = ByteBuffer.allocate(
+                unsent.stream().mapToInt(ByteBuffer::remaining).sum());
+        unsent.forEach(all::put);
+        unsent.clear();
+        unsent.add(all.flip());
+        sendUnsent();
     }
 
     private void sendUnsent() {

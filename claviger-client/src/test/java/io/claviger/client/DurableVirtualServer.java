@@ -67,6 +67,11 @@ final class DurableVirtualServer implements VirtualServer {
         }
     }
 
+    /** Returns the number of writes to the disk. */
+    int writes() {
+        return files.size();
+    }
+
     void fullDisk(boolean full) {
         log.setFull(full);
     }
@@ -99,6 +104,11 @@ final class DurableVirtualServer implements VirtualServer {
     @Override
     public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
         return sequencer.query(question);
+    }
+
+    @Override
+    public void keepSessions() {
+        sequencer.keepSessions();
     }
 
     @Override

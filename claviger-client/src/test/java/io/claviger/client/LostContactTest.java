@@ -343,10 +343,10 @@ class LostContactTest extends VirtualFixture {
         VirtualClient c = network.unopened(RemoteConfig.builder().servers(two));
         c.holdUp(true);
         CompletableFuture<Void> opened = c.backend.open();
-        passSeconds(7.4);
-        assertThat(c.framesSent).hasValue(1);
+        passSeconds(2.4);
+        assertThat(c.connections).hasValue(1);
         passSeconds(0.2);
-        assertThat(c.framesSent).hasValue(2);
+        assertThat(c.connections).hasValue(2);
         c.holdUp(false);
         network.settle();
         assertThat(opened).isCompleted();

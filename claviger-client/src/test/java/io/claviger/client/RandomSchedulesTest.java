@@ -47,6 +47,7 @@ class RandomSchedulesTest {
         HOLD_UP,
         HEAL,
         RESTART,
+        FREEZE_NODE,
         SLOW_DISK,
         PUT,
         FULL_DISK,
@@ -83,6 +84,7 @@ class RandomSchedulesTest {
             Kind.HEAL,
             Kind.HEAL,
             Kind.RESTART,
+            Kind.FREEZE_NODE,
             Kind.SLOW_DISK,
             Kind.PUT,
             Kind.PUT,
@@ -142,6 +144,7 @@ class RandomSchedulesTest {
             case HOLD_UP -> client.wire.holdUp(amount % 3 != 0, amount % 3 != 1);
             case HEAL -> world.heal();
             case RESTART -> world.restart();
+            case FREEZE_NODE -> world.freezeNode(step.client(), amount % 2 == 0);
             case SLOW_DISK -> world.slowDisk(Duration.ofMillis(amount % 3 == 0 ? amount * 3L : amount % 20));
             case PUT -> world.put(client);
             case FULL_DISK -> world.network.fullDisk(true);

@@ -3,6 +3,7 @@ package io.claviger.client;
 import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
+import io.claviger.ServerAddress;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
@@ -34,6 +35,10 @@ final class SimulatedClients {
     private static final Duration TTL = Duration.ofSeconds(4);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
     private static final int CLIENTS = 3;
+
+    /** The first client knows only the first node, the second one two nodes, and the third one all. */
+    private static final List<ServerAddress> NODES =
+            List.of(new ServerAddress("a", 1), new ServerAddress("b", 1), new ServerAddress("c", 1));
 
     /** After this time, every client has a session again, and has withdrawn the requests that it gave up. */
     private static final Duration RECONNECTED = Duration.ofMillis(1_500);
@@ -107,6 +112,7 @@ final class SimulatedClients {
         network = new VirtualNetwork(new ArrayDeque<>(), server);
         for (int i = 0; i < CLIENTS; i++) {
             VirtualClient wire = network.unopened(RemoteConfig.builder()
+                    .servers(NODES.subList(0, i + 1))
                     .sessionTtl(TTL)
                     .connectTimeout(CONNECT_TIMEOUT)
                     .label("client " + i));
@@ -186,6 +192,7 @@ final class SimulatedClients {
         network.fullDisk(false);
         network.fullMemory(false);
         network.connectionLimit(false);
+        NODES.forEach(node -> network.freezeNode(node, false));
         clients.forEach(Client::heal);
         pass(RECONNECTED);
         Map<String, Long> sessions = new HashMap<>();
@@ -207,6 +214,14 @@ final class SimulatedClients {
     void slowDisk(Duration write) {
         if (network.server instanceof DurableVirtualServer durable) {
             network.onLoop(() -> durable.slowDisk(write));
+        }
+    }
+
+    /** Freezes a node. If it was the leader of a durable cluster, another node takes over. */
+    void freezeNode(int node, boolean leader) {
+        network.freezeNode(NODES.get(node), true);
+        if (leader && network.server instanceof DurableVirtualServer) {
+            network.failOver(NODES.get(node));
         }
     }
 

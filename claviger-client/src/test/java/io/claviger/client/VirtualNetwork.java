@@ -16,12 +16,14 @@ import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
+import io.claviger.wire.ServerFrame;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -56,6 +58,13 @@ final class VirtualNetwork implements ContractBackend {
     private final List<VirtualClient> clients = new CopyOnWriteArrayList<>();
     private volatile @Nullable Thread loopThread;
     private volatile boolean crowded;
+
+    /** The addresses that accept connections but pass nothing on, and those that refuse connections. Used on the loop only. */
+    private final Set<ServerAddress> frozenNodes = new HashSet<>();
+
+    private final Set<ServerAddress> deadNodes = new HashSet<>();
+    private volatile Duration passwordDelay = Duration.ZERO;
+    private volatile boolean answersPings = true;
 
     /** Creates a network whose loop has a thread of its own, so that a test can use blocking calls. */
     VirtualNetwork() {
@@ -141,6 +150,45 @@ final class VirtualNetwork implements ContractBackend {
         crowded = reached;
     }
 
+    /** Freezes a node, or lets it continue. The other addresses still lead to the server, as they lead to a new leader. */
+    void freezeNode(ServerAddress node, boolean freeze) {
+        onLoop(() -> {
+            if (freeze) {
+                frozenNodes.add(node);
+            } else {
+                frozenNodes.remove(node);
+            }
+            clients.forEach(VirtualClient::resume);
+        });
+        settle();
+    }
+
+    /** Breaks the connections to a node and refuses new ones, or accepts them again. */
+    void killNode(ServerAddress node, boolean dead) {
+        onLoop(() -> {
+            if (dead) {
+                deadNodes.add(node);
+                clients.stream()
+                        .flatMap(client -> List.copyOf(client.links).stream())
+                        .filter(link -> link.address.equals(node))
+                        .forEach(Link::cut);
+            } else {
+                deadNodes.remove(node);
+            }
+        });
+        settle();
+    }
+
+    /** Delays the password check of new connections, as a server does after wrong passwords. */
+    void delayPasswords(Duration delay) {
+        passwordDelay = delay;
+    }
+
+    /** Makes the server ignore pings, as older servers do. */
+    void ignorePings() {
+        answersPings = false;
+    }
+
     /** Breaks all connections. Both sides notice. */
     void cut() {
         clients.forEach(VirtualClient::cut);
@@ -151,6 +199,22 @@ final class VirtualNetwork implements ContractBackend {
         onLoop(() -> {
             server.restart();
             clients.forEach(client -> List.copyOf(client.links).forEach(Link::cut));
+        });
+        settle();
+    }
+
+    /** Replaces a frozen leader. The followers close their connections. Those to the leader stay silent until it continues. */
+    void failOver(ServerAddress leader) {
+        onLoop(() -> {
+            server.keepSessions();
+            clients.forEach(client -> List.copyOf(client.links).forEach(link -> {
+                if (link.address.equals(leader)) {
+                    link.orphan();
+                } else {
+                    link.cut();
+                }
+            }));
+            server.restart();
         });
         settle();
     }
@@ -238,6 +302,7 @@ final class VirtualNetwork implements ContractBackend {
     final class VirtualClient implements Connector {
         final RemoteBackend backend;
         final LockClient locks;
+        final AtomicInteger connections = new AtomicInteger();
         final AtomicInteger framesSent = new AtomicInteger();
         final AtomicInteger commandsSent = new AtomicInteger();
         final AtomicInteger largestFrame = new AtomicInteger();
@@ -286,13 +351,17 @@ final class VirtualNetwork implements ContractBackend {
             toServerHeldUp = toServer;
             toClientHeldUp = toClient;
             onLoop(() -> {
-                List.copyOf(links).forEach(link -> {
-                    link.stalled = false;
-                    link.pump();
-                    link.deliver();
-                });
-                List.copyOf(closing).forEach(Link::deliver);
+                links.forEach(link -> link.stalled = false);
+                resume();
             });
+        }
+
+        private void resume() {
+            List.copyOf(links).forEach(link -> {
+                link.pump();
+                link.deliver();
+            });
+            List.copyOf(closing).forEach(Link::deliver);
         }
 
         /** Delays all frames on the current connections until {@link #holdUp}. Later connections work. */
@@ -342,13 +411,14 @@ final class VirtualNetwork implements ContractBackend {
 
         @Override
         public Stream open(ServerAddress address, Listener listener) {
-            Link link = new Link(this, listener);
+            Link link = new Link(this, address, listener);
+            connections.incrementAndGet();
             if (denying) {
                 execute(() -> link.endClient(new Connector.Ending(true, "wrong password")));
             } else if (crowded) {
                 ByteBuffer answer = StandardCharsets.US_ASCII.encode("err,too many connections\n");
                 execute(() -> link.endClient(ConnectionErrors.foreign(address, answer)));
-            } else if (refusing) {
+            } else if (refusing || deadNodes.contains(address)) {
                 execute(() -> link.endClient("refuses connections"));
             } else {
                 links.add(link);
@@ -363,6 +433,7 @@ final class VirtualNetwork implements ContractBackend {
     /** A connection between a client and the server. */
     private final class Link implements Connector.Stream {
         private final VirtualClient owner;
+        private final ServerAddress address;
         private final Connector.Listener client;
         private final NativeStream stream = new NativeStream(sessions, new ToClient());
         private final ArrayDeque<ByteReader> toServer = new ArrayDeque<>();
@@ -377,8 +448,12 @@ final class VirtualNetwork implements ContractBackend {
         private boolean lostToClient;
 
         private boolean stalled;
+        private int framesWritten;
+        private int framesRead;
+        private boolean beginsWithPing;
 
-        Link(VirtualClient owner, Connector.Listener client) {
+        Link(VirtualClient owner, ServerAddress address, Connector.Listener client) {
+            this.address = address;
             this.owner = owner;
             this.client = client;
             this.connecting = owner.toServerLost || owner.toClientLost;
@@ -394,8 +469,9 @@ final class VirtualNetwork implements ContractBackend {
             owner.framesSent.incrementAndGet();
             owner.largestFrame.accumulateAndGet(frame.remaining(), Math::max);
             ByteReader body = body(frame);
-            owner.commandsSent.addAndGet(
-                    ClientFrame.read(body(frame), 0, 0).requests().size());
+            int requests = ClientFrame.read(body(frame), 0, 0).requests().size();
+            owner.commandsSent.addAndGet(requests);
+            beginsWithPing |= ++framesWritten == 2 && requests == 0;
             lostToServer |= owner.toServerLost;
             if (!lostToServer && !clientEnded && owner.links.contains(this)) {
                 VirtualNetwork.this.execute(() -> {
@@ -420,7 +496,9 @@ final class VirtualNetwork implements ContractBackend {
         }
 
         private void pump() {
-            while (reading && !isHeldUp() && !toServer.isEmpty()) {
+            // The second frame arrives in one piece with the first, if it is a ping.
+            while ((reading || (framesRead == 1 && beginsWithPing)) && !isHeldUp() && !toServer.isEmpty()) {
+                framesRead++;
                 stream.frame(toServer.remove());
             }
             if (clientEnded && !isHeldUp() && toServer.isEmpty() && owner.links.remove(this) && !lostToServer) {
@@ -429,11 +507,11 @@ final class VirtualNetwork implements ContractBackend {
         }
 
         private boolean isHeldUp() {
-            return stalled || owner.toServerHeldUp;
+            return stalled || owner.toServerHeldUp || frozenNodes.contains(address);
         }
 
         void deliver() {
-            while (!owner.toClientHeldUp && !owner.frozen && !toClient.isEmpty()) {
+            while (!owner.toClientHeldUp && !owner.frozen && !frozenNodes.contains(address) && !toClient.isEmpty()) {
                 toClient.remove().run();
             }
             if (toClient.isEmpty()) {
@@ -446,6 +524,14 @@ final class VirtualNetwork implements ContractBackend {
             stream.gone();
             toClient.clear();
             owner.execute(() -> endClient("the connection is broken"));
+        }
+
+        /** Ends the server's side. The client notices that after the frames that are on their way. */
+        void orphan() {
+            owner.links.remove(this);
+            stream.gone();
+            toClient.add(() -> endClient("the server closed the connection"));
+            owner.closing.add(this);
         }
 
         void cutHere() {
@@ -472,7 +558,9 @@ final class VirtualNetwork implements ContractBackend {
             @Override
             public void send(ByteBuffer frame) {
                 lostToClient |= owner.toClientLost;
-                if (!lostToClient) {
+                if (!lostToClient
+                        && (answersPings
+                                || !ServerFrame.read(body(frame), 0).responses().isEmpty())) {
                     ByteReader body = body(frame);
                     toClient.add(() -> {
                         if (!clientEnded) {
@@ -480,6 +568,15 @@ final class VirtualNetwork implements ContractBackend {
                         }
                     });
                     owner.execute(Link.this::deliver);
+                }
+            }
+
+            @Override
+            public void admit(String password, Runnable accepted) {
+                if (passwordDelay.isZero()) {
+                    accepted.run();
+                } else {
+                    time.schedule(() -> VirtualNetwork.this.execute(accepted), passwordDelay.toNanos());
                 }
             }
 

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Order.</b> Commands are submitted when they arrive, without waiting for the replies to earlier ones. A question
  * waits for the replies to all commands before it, and all requests after the question wait for its answer. Responses
- * are sent in the order in which the engine caused them, at most once per turn of the thread.
+ * are sent in the order in which the engine caused them, at most once per turn of the thread. A ping waits for
+ * nothing, so that the client can tell a slow disk from a frozen server (L7).
  *
  * <p><b>The client frame that a response names</b> (S7). The client counts its validity from the sending of this frame.
  * So the frame must have been applied before the engine caused the response. The engine may deliver a notice later in
@@ -49,6 +50,9 @@ public final class NativeStream {
 
     /** The approximate memory of a decoded frame, and of each of its requests, without their texts. */
     private static final int REQUEST_BYTES = 150;
+
+    /** How much memory waiting frames may take while the server reads on, so that it sees the pings behind them. */
+    private static final int READ_AHEAD_BYTES = 16 * 1024;
 
     private final NativeSessions sessions;
     private final Outbound out;
@@ -78,6 +82,11 @@ public final class NativeStream {
     private long framesBytes;
     private boolean asking;
     private boolean reading = true;
+
+    /** Whether the client sends pings, which are frames without requests. */
+    private boolean pings;
+
+    private boolean pingUnanswered;
 
     /** The number of submitted commands and the number of answered ones. Replies come in the order of the commands. */
     private long submitted;
@@ -148,6 +157,9 @@ public final class NativeStream {
             checkNumber(frame.number());
             if (state == State.NEW) {
                 begin(frame);
+            } else if (frame.requests().isEmpty()) {
+                pings = true;
+                pingUnanswered = true;
             } else {
                 frame.requests().forEach(this::check);
                 // A byte of UTF-8 may take two bytes in a string.
@@ -376,7 +388,8 @@ public final class NativeStream {
                 ask(request);
             }
         }
-        boolean goOn = frames.isEmpty() && submitted - answered < MAX_UNANSWERED && out.isReady();
+        boolean hasRoom = frames.isEmpty() || (pings && state == State.OPEN && framesBytes < READ_AHEAD_BYTES);
+        boolean goOn = hasRoom && submitted - answered < MAX_UNANSWERED && out.isReady();
         if (state != State.OVER && goOn != reading) {
             reading = goOn;
             out.read(goOn);
@@ -530,6 +543,10 @@ public final class NativeStream {
     private void flush() {
         if (state == State.OVER) {
             return;
+        }
+        if (pingUnanswered && out.isReady()) {
+            pingUnanswered = false;
+            Outbox.sendEmpty(out);
         }
         outbox.sendReady(out);
         reportMemory();

@@ -64,6 +64,13 @@ final class Outbox {
         }
     }
 
+    /** Sends the answer to a ping: a frame without responses, which names no client frame. */
+    static void sendEmpty(Outbound out) {
+        ByteWriter frame = new ByteWriter();
+        ServerFrame.end(ServerFrame.begin(0, frame), frame);
+        out.send(frame.asBuffer());
+    }
+
     /** Sends frames until the client cannot take more. */
     void sendReady(Outbound out) {
         while (!isEmpty() && out.isReady()) {
