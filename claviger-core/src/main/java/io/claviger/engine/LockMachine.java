@@ -364,7 +364,16 @@ public final class LockMachine {
 
     /** Creates an engine that continues from the snapshot between the position and the limit of a buffer. */
     public static LockMachine restore(ByteBuffer snapshot, long hashSeed) {
-        return new LockMachine(SnapshotReader.read(snapshot, hashSeed));
+        return restore(snapshot, hashSeed, () -> {});
+    }
+
+    /**
+     * Creates an engine like the other method.
+     *
+     * @param progress runs before each session, claim and record. It may throw to abandon the engine
+     */
+    public static LockMachine restore(ByteBuffer snapshot, long hashSeed, Runnable progress) {
+        return new LockMachine(SnapshotReader.read(snapshot, hashSeed, progress));
     }
 
     /**

@@ -14,15 +14,17 @@ import java.util.zip.CRC32C;
 final class SnapshotReader {
     private final ByteReader in;
     private final MachineState state;
+    private final Runnable progress;
     private final NameIndex names = new NameIndex();
     private final List<Claim> claims = new ArrayList<>();
 
-    private SnapshotReader(ByteReader in, MachineState state) {
+    private SnapshotReader(ByteReader in, MachineState state, Runnable progress) {
+        this.progress = progress;
         this.in = in;
         this.state = state;
     }
 
-    static MachineState read(ByteBuffer bytes, long hashSeed) {
+    static MachineState read(ByteBuffer bytes, long hashSeed, Runnable progress) {
         ByteReader in = new ByteReader(bytes.duplicate());
         if (in.readNumber() != SnapshotWriter.MAGIC) {
             throw new CorruptDataException("not a snapshot of the engine");
@@ -47,7 +49,7 @@ final class SnapshotReader {
         state.lastToken = lastToken;
         state.nowNanos = nowNanos;
         state.shownNanos = nowNanos;
-        new SnapshotReader(in, state).read();
+        new SnapshotReader(in, state, progress).read();
         try {
             new Invariants(state).check();
         } catch (IllegalStateException broken) {
@@ -70,6 +72,7 @@ final class SnapshotReader {
     private void read() {
         int sessions = in.readCount();
         for (int i = 0; i < sessions; i++) {
+            progress.run();
             readSession();
         }
         readClaims(state.parking);
@@ -115,6 +118,7 @@ final class SnapshotReader {
     private void readClaims(SessionState session) {
         int count = in.readCount();
         for (int i = 0; i < count; i++) {
+            progress.run();
             readClaim(session);
         }
     }
@@ -209,6 +213,7 @@ final class SnapshotReader {
         int count = in.readCount();
         check(count <= Limits.MAX_RECORDS, "records", count);
         for (int i = 0; i < count; i++) {
+            progress.run();
             String key = in.readText();
             check(Limits.isRecordKey(key) && state.records.find(key) == null, "length of a record's key", key.length());
             Bytes value = in.readBytes();

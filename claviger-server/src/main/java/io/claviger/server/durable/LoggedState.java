@@ -22,6 +22,8 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
      * @param halt ends the process. Called when the log or the engine has failed
      */
     public LoggedState(Consumer<Throwable> halt) {
+        // The server cannot run without this state, so it never gives way.
+        super(() -> {});
         this.halt = halt;
     }
 

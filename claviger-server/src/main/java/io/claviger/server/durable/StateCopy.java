@@ -18,14 +18,29 @@ public class StateCopy implements FileLog.Copy {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final long hashSeed = new SecureRandom().nextLong();
+    private final Runnable progress;
 
     /** The first entries of the log, which contain a snapshot. Outside the heap, which may have room for one copy only. */
     private ByteBuffer beginning = NOTHING;
 
     private @Nullable LockMachine machine;
 
-    /** Creates an empty copy. */
-    public StateCopy() {}
+    /**
+     * Creates an empty copy that gives way to the rest of the process: if the heap runs short, its methods throw an
+     * {@link IllegalStateException}, and the caller must drop it.
+     */
+    public StateCopy() {
+        this(new HeapReserve()::check);
+    }
+
+    /**
+     * Creates an empty copy.
+     *
+     * @param progress runs whenever the copy has grown a little, and may throw
+     */
+    StateCopy(Runnable progress) {
+        this.progress = progress;
+    }
 
     /** Returns whether the log has no complete beginning yet. */
     @Override
@@ -41,7 +56,7 @@ public class StateCopy implements FileLog.Copy {
 
     @Override
     public void restore(long index, ByteBuffer snapshot) {
-        machine = LockMachine.restore(snapshot, hashSeed);
+        machine = LockMachine.restore(snapshot, hashSeed, progress);
     }
 
     @Override
@@ -53,7 +68,7 @@ public class StateCopy implements FileLog.Copy {
             }
             addToBeginning(LogEntry.part(entry));
             if (LogEntry.isLastPart(entry)) {
-                machine = LockMachine.restore(beginning.flip(), hashSeed);
+                machine = LockMachine.restore(beginning.flip(), hashSeed, progress);
                 beginning = NOTHING;
             }
             return;
@@ -64,6 +79,7 @@ public class StateCopy implements FileLog.Copy {
         }
         long nowNanos = LogEntry.nowNanos(entry);
         for (Command command : LogEntry.commands(entry)) {
+            progress.run();
             begun.apply(begun.lastIndex() + 1, nowNanos, command);
         }
     }
@@ -77,14 +93,21 @@ public class StateCopy implements FileLog.Copy {
     public void writeTo(OutputStream out) throws IOException {
         LockMachine complete = Objects.requireNonNull(machine(), "the state is empty");
         complete.checkInvariants();
-        writeSnapshot(complete, out);
+        writeSnapshot(complete, out, progress);
     }
 
     /** Writes the snapshot of an engine. */
     static void writeSnapshot(LockMachine machine, OutputStream out) throws IOException {
+        writeSnapshot(machine, out, () -> {});
+    }
+
+    private static void writeSnapshot(LockMachine machine, OutputStream out, Runnable progress) throws IOException {
         WritableByteChannel target = Channels.newChannel(out);
         try {
-            machine.writeSnapshot(part -> write(target, part));
+            machine.writeSnapshot(part -> {
+                progress.run();
+                write(target, part);
+            });
         } catch (UncheckedIOException failed) {
             throw failed.getCause();
         }

@@ -1,0 +1,48 @@
+package io.claviger.server.durable;
+
+import java.lang.ref.SoftReference;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Lets a task that needs much memory give up before the process runs out of heap. Not thread-safe.
+ *
+ * <p>The reserve is a part of the heap that is only softly reachable. Java frees it before it throws an
+ * {@link OutOfMemoryError}. The other threads then continue in that space, until the task notices the loss and drops
+ * its own data.
+ */
+final class HeapReserve {
+    private static final int PART_OF_HEAP = 16;
+    private static final long MAX_BYTES = 64L << 20;
+
+    /** The reserve is allocated in pieces, so that its own allocation cannot exhaust the heap. */
+    private static final int PIECES = 32;
+
+    private final int pieceBytes =
+            (int) (Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / PART_OF_HEAP) / PIECES);
+    private final List<SoftReference<byte[]>> pieces = new ArrayList<>();
+
+    /**
+     * Checks that the heap still has room for the reserve, which the first call allocates. The task must call this
+     * method whenever it has allocated a little.
+     *
+     * @throws IllegalStateException if the heap was nearly full at some time since the first call
+     */
+    void check() {
+        checkPieces();
+        while (pieces.size() < PIECES) {
+            pieces.add(new SoftReference<>(new byte[pieceBytes]));
+            checkPieces();
+        }
+    }
+
+    private void checkPieces() {
+        for (SoftReference<byte[]> piece : pieces) {
+            // Reading a piece also keeps Java from freeing it as unused.
+            if (piece.get() == null) {
+                throw new IllegalStateException(
+                        "the heap has no room for a copy of the state now. If this repeats, raise the heap with -Xmx");
+            }
+        }
+    }
+}
