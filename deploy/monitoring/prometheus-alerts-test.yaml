@@ -15,7 +15,15 @@ tests:
       - {series: 'claviger_confirm_seconds_bucket{instance="lock-1", le="+Inf"}', values: "0+60x40"}
       - {series: 'claviger_full{instance="lock-1", resource="disk"}', values: "0 0 1 1 0"}
       - {series: 'claviger_full{instance="lock-1", resource="memory"}', values: "0 0 0 0 0"}
+      - {series: 'claviger_full{instance="lock-1", resource="share"}', values: "0 1 1 0 0"}
     alert_rule_test:
+      - alertname: ClavigerShareFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: lock-1, resource: share}
+            exp_annotations:
+              summary: One host has used up its share of the memory of lock-1
+              description: Its new requests are refused. Other hosts are served. `claviger sessions` shows who holds the most.
       - {alertname: ClavigerFull, eval_time: 1m}
       - alertname: ClavigerFull
         eval_time: 2m

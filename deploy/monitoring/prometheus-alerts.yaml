@@ -20,11 +20,18 @@ groups:
           description: If more nodes fail, clients cannot take locks. `claviger cluster status` names the node.
 
       - alert: ClavigerFull
-        expr: claviger_full > 0
+        expr: claviger_full{resource!="share"} > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is full: {{ $labels.resource }}"
           description: New requests are refused. Holders can renew and release. `claviger status` names the remedy.
+
+      - alert: ClavigerShareFull
+        expr: claviger_full{resource="share"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "One host has used up its share of the memory of {{ $labels.instance }}"
+          description: Its new requests are refused. Other hosts are served. `claviger sessions` shows who holds the most.
 
       - alert: ClavigerDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(claviger_confirm_seconds_bucket[5m]))) > 0.5

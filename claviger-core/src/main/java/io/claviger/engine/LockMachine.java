@@ -160,9 +160,14 @@ public final class LockMachine {
         return Optional.ofNullable(retry.reply(state));
     }
 
-    /** Returns whether the memory for clients, or the share of an address, is used up. Takes O(addresses) time. */
+    /** Returns whether the memory for clients is used up, even for a new address. */
     public boolean isMemoryFull() {
         return new MemoryAdmission(state).isFull();
+    }
+
+    /** Returns whether some address has used up its share of the memory. Takes O(addresses) time. */
+    public boolean isShareFull() {
+        return new MemoryAdmission(state).isShareFull();
     }
 
     /** Returns whether the records have reached one of their limits. */

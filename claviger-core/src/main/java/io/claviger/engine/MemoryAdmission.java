@@ -79,12 +79,15 @@ record MemoryAdmission(MachineState state) {
                 || (unacknowledged <= FEW_REPLIES && taken <= room + state.maxBytes / PART_OF_RESERVE);
     }
 
-    /** Returns whether an address, or a new one, has so little room left that its requests are refused or soon will be. */
+    /** Returns whether so little room is left that the requests of every address are refused or soon will be. */
     boolean isFull() {
+        return !fits(new AddressShare(""), margin(state.maxBytes));
+    }
+
+    /** Returns whether some address has so little room left that its requests are refused or soon will be. */
+    boolean isShareFull() {
         long margin = margin(state.maxBytes);
-        return !fits(new AddressShare(""), margin)
-                || !fits(state.kept.share, margin)
-                || state.shares().stream().anyMatch(share -> !fits(share, margin));
+        return !fits(state.kept.share, margin) || state.shares().stream().anyMatch(share -> !fits(share, margin));
     }
 
     /** Returns whether so little room is left for records that writes are refused or soon will be. */

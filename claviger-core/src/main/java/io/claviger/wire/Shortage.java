@@ -7,11 +7,14 @@ import java.util.Locale;
 public enum Shortage {
     /** The disk of the data directory. */
     DISK("The server's disk is full: new locks, sessions and records are refused. Free some space."),
-    /** The memory for clients, or the share of it that one address may use. */
-    MEMORY("The server's memory, or one host's share of it, is full: new locks and sessions are refused."
-            + " Release some, or raise the heap with -Xmx."),
+    /** The memory for clients. */
+    MEMORY(
+            "The server's memory is full: new locks and sessions are refused. Release some, or raise the heap with -Xmx."),
     /** The part of the memory that records may use. */
-    RECORDS("The server's memory for records is full: new records are refused. Delete some.");
+    RECORDS("The server's memory for records is full: new records are refused. Delete some."),
+    /** The share of the memory that one address may use. Other addresses are served. */
+    SHARE("One host has used up its share of the server's memory: its new locks and sessions are refused."
+            + " Find it with `claviger sessions`, or raise the heap with -Xmx.");
 
     private final String message;
 
@@ -22,6 +25,11 @@ public enum Shortage {
     /** Returns the name for programs, such as {@code disk}. */
     public String word() {
         return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether the requests of all hosts are refused. */
+    public boolean affectsAllHosts() {
+        return this != SHARE;
     }
 
     /** Returns the effect and the remedy, for people. */

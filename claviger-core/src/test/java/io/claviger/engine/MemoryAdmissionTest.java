@@ -133,15 +133,16 @@ class MemoryAdmissionTest {
     }
 
     @Test
-    void anAddressThatHasUsedItsShareOpensNoSession_andMakesTheMemoryCountAsFull() {
+    void anAddressThatHasUsedItsShareOpensNoSession_butTheMemoryIsNotFull() {
         open(1, "", "a");
-        assertThat(machine.isMemoryFull()).isFalse();
+        assertThat(machine.isShareFull()).isFalse();
         assertThat(machine.hasRoomFor(withMinimumTime(Origin.unnumbered(1)))).isTrue();
 
         fill(1);
 
         String label = "x".repeat(Limits.MAX_LABEL_LENGTH);
-        assertThat(machine.isMemoryFull()).isTrue();
+        assertThat(machine.isShareFull()).isTrue();
+        assertThat(machine.isMemoryFull()).isFalse();
         assertThat(machine.hasRoomFor(new Command.OpenSession(2, SessionKind.CONNECTION, 0, key(), label, "a")))
                 .isFalse();
         assertThat(machine.hasRoomFor(new Command.OpenSession(2, SessionKind.CONNECTION, 0, key(), label, "b")))

@@ -45,6 +45,7 @@ public record ServerStatus(
                     case DISK -> diskFull.getAsBoolean();
                     case MEMORY -> machine.isMemoryFull();
                     case RECORDS -> machine.areRecordsFull();
+                    case SHARE -> !machine.isMemoryFull() && machine.isShareFull();
                 })
                 .toList();
     }

@@ -16,10 +16,10 @@ record Health(Console console) {
     static final Answer NOT_READY = answer(503, "not ready", List.of());
     static final Answer NOT_SERVING = answer(503, "not serving", List.of());
 
-    /** Says whether the server takes new work: nothing is full, and it confirms a change. */
+    /** Says whether the server takes new work: nothing is full for all hosts, and it confirms a change. */
     CompletionStage<Answer> ready() {
         return console.shortages()
-                .thenCompose(full -> full.isEmpty()
+                .thenCompose(full -> full.stream().noneMatch(Shortage::affectsAllHosts)
                         ? console.confirmChange().thenApply(confirmed -> answer(200, "ready", full))
                         : CompletableFuture.completedFuture(answer(503, "not ready", full)));
     }

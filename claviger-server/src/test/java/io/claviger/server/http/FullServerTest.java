@@ -61,7 +61,7 @@ class FullServerTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"DISK", "MEMORY", "RECORDS"})
     void statusHealthAndMetricsNameWhatIsFull(Shortage resource) {
         String metric = "claviger_full{resource=\"" + resource.word() + "\"} ";
         try (TestConnection admin = TestConnection.administer(server.text(), "")) {
@@ -82,7 +82,7 @@ class FullServerTest {
     }
 
     @Test
-    void oneHostThatUsesUpItsShareIsReported() throws IOException {
+    void oneHostThatUsesUpItsShareIsReported_andTheServerStaysReady() throws IOException {
         server.limit(Limits.MAX_RECORD_BYTES, 20_000);
         try (TestConnection admin = TestConnection.administer(server.text(), "");
                 Text client = new Text()) {
@@ -93,7 +93,12 @@ class FullServerTest {
                 answer = client.ask("lock,name:n" + i + ",id:1");
             }
             assertThat(answer).isEqualTo("err,no memory,id:1");
-            assertThat(admin.status().full()).containsExactly("memory");
+            assertThat(admin.status().full()).containsExactly("share");
+            HttpResponse<String> ready = get("/health/ready");
+            assertThat(ready.statusCode()).isEqualTo(200);
+            assertThat(RestClient.json(ready).get("message").getAsString()).isEqualTo(Shortage.SHARE.message());
+            assertThat(get("/metrics").body())
+                    .contains("claviger_full{resource=\"share\"} 1", "claviger_full{resource=\"memory\"} 0");
         }
     }
 
@@ -108,7 +113,7 @@ class FullServerTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"DISK", "MEMORY", "RECORDS"})
     void theProbeOfTheHelmChartKeepsAFullServerInService(Shortage resource) throws IOException {
         Path chart = Path.of(System.getProperty("claviger.root", ".."), "deploy/helm/templates/claviger.yaml");
         Matcher probe = Pattern.compile("(?s)readinessProbe:.*?path: (\\S+)").matcher(Files.readString(chart));
