@@ -151,7 +151,7 @@ class GrpcPortTest {
         try (ClavigerServer server = start(ServerConfig.builder().maxConnections(1));
                 LockClient first = client(server).build().connect();
                 Socket second = socket(server)) {
-            assertThat(answer(second, WRONG_VERSION)).isEmpty();
+            assertThat(answer(second, WRONG_VERSION)).isEqualTo("err,too many connections\n");
             assertThat(first.lock("x").tryAcquire()).isPresent();
         }
     }

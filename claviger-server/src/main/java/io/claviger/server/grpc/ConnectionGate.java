@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 @Sharable
 final class ConnectionGate extends ChannelInboundHandlerAdapter {
     private final Guard guard;
+    private final RefusedConnections refused;
     private final MachineLoop machine;
     private final @Nullable NativeSessions natives;
     private final Map<SocketAddress, Connection> open = new ConcurrentHashMap<>();
@@ -38,8 +39,9 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
 
     private record Connection(Channel channel, Place place, Optional<ProtocolChoice> choice) {}
 
-    ConnectionGate(Guard guard, MachineLoop machine, @Nullable NativeSessions natives) {
+    ConnectionGate(Guard guard, RefusedConnections refused, MachineLoop machine, @Nullable NativeSessions natives) {
         this.guard = guard;
+        this.refused = refused;
         this.machine = machine;
         this.natives = natives;
     }
@@ -81,28 +83,41 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
         Channel channel = (Channel) accepted;
         SocketAddress client = channel.remoteAddress();
         // The address is null if the client has already disconnected.
-        Optional<Place> place = client == null
-                ? Optional.empty()
-                : guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, channel::close);
-        if (place.isEmpty()) {
+        if (client == null || !admit(client, channel)) {
             channel.unsafe().closeForcibly();
             return;
         }
-        Connection connection = new Connection(channel, place.get(), choice(place.get()));
-        open.put(client, connection);
-        channel.closeFuture().addListener(closed -> {
-            open.remove(client, connection);
-            connection.place().leave();
-        });
-        channel.pipeline().addFirst(new FrameLimits(guard.backlog()));
-        connection.choice().ifPresent(choice -> channel.pipeline().addFirst(choice));
         guard.encryptGrpc(channel);
         context.fireChannelRead(channel);
     }
 
-    private Optional<ProtocolChoice> choice(Place place) {
+    /** Prepares a connection for its calls, or for their refusal. Returns false if it must be closed at once. */
+    private boolean admit(SocketAddress client, Channel channel) {
+        Optional<Place> place = guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, channel::close);
+        if (place.isEmpty() && !refused.add(client, channel)) {
+            return false;
+        }
+        Optional<ProtocolChoice> choice = choice(place);
+        place.ifPresent(taken -> {
+            Connection connection = new Connection(channel, taken, choice);
+            open.put(client, connection);
+            channel.closeFuture().addListener(closed -> {
+                open.remove(client, connection);
+                taken.leave();
+            });
+        });
+        channel.pipeline().addFirst(new FrameLimits(guard.backlog()));
+        choice.ifPresent(handler -> channel.pipeline().addFirst(handler));
+        return true;
+    }
+
+    private Optional<ProtocolChoice> choice(Optional<Place> place) {
         return Optional.ofNullable(natives)
-                .map(sessions -> new ProtocolChoice(outsideGrpc, channel -> serveNative(sessions, channel, place)));
+                .map(sessions -> new ProtocolChoice(
+                        outsideGrpc,
+                        channel -> place.ifPresentOrElse(
+                                taken -> serveNative(sessions, channel, taken),
+                                () -> RefusedConnections.refuseNative(channel))));
     }
 
     private void serveNative(NativeSessions sessions, Channel channel, Place place) {

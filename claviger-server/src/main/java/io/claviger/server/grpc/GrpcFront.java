@@ -47,6 +47,7 @@ public final class GrpcFront implements Front {
 
     private final Guard guard;
     private final MachineLoop loop;
+    private final RefusedConnections refused;
     private final ConnectionGate gate;
     private final LdlmConnections connections;
     private final LdlmService ldlmService;
@@ -67,7 +68,8 @@ public final class GrpcFront implements Front {
             ServerConfig config, Guard guard, MachineLoop loop, LdlmSessions ldlm, @Nullable NativeSessions natives) {
         this.guard = guard;
         this.loop = loop;
-        this.gate = new ConnectionGate(guard, loop, natives);
+        this.refused = new RefusedConnections(guard.places().refusals());
+        this.gate = new ConnectionGate(guard, refused, loop, natives);
         this.connections = new LdlmConnections(loop, ldlm, gate);
         this.ldlmService = new LdlmService(loop);
         this.times = config.ldlm();
@@ -91,6 +93,8 @@ public final class GrpcFront implements Front {
         guard.protect(builder, loop.executor(), gate::placeOf);
         Server built = limited(builder)
                 .directExecutor()
+                // The last interceptor runs first, so a refused client can try no password.
+                .intercept(refused)
                 .addService(
                         ServerInterceptors.intercept(MalformedMessages.refused(ldlmService.bindService()), connections))
                 .addTransportFilter(connections)

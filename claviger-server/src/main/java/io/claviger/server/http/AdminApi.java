@@ -82,6 +82,11 @@ final class AdminApi {
         return FILES.contains(path) || path.equals(LIVE) || path.equals(READY) || path.equals(SERVING);
     }
 
+    /** Returns whether a path is a health check that a full server passes. */
+    static boolean isProbeOfService(String path) {
+        return path.equals(LIVE) || path.equals(SERVING);
+    }
+
     /** Returns whether a path shows or changes the state of the server. */
     static boolean isProtected(String path) {
         return path.startsWith("/api/") || path.equals(METRICS);

@@ -1,6 +1,7 @@
 package io.claviger.server.http;
 
 import com.google.gson.JsonPrimitive;
+import io.claviger.server.security.Refusals;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ record Answer(int status, String contentType, String body) {
     static final Answer TOO_MANY_SESSIONS = error(
             503, "there are " + HttpLimits.MAX_SESSIONS + " sessions with locks, the most allowed. try again later");
     static final Answer TOO_MUCH_WAITS = status(503, 14, "too many requests are unfinished. try again later");
+    static final Answer TOO_MANY_CONNECTIONS = status(503, 14, Refusals.MESSAGE);
     static final Answer LATE = unknown("the server did not answer in time");
 
     /** Returns an answer with an error in LDLM's own format. */

@@ -2,6 +2,7 @@ package io.claviger.server.http;
 
 import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.Refusals;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpField;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Creates Jetty's HTTP connections, with these additions:
  *
  * <ul>
- * <li>Each connection needs a place in the server's connection limit.
+ * <li>Each connection needs a place in the server's connection limit. Without one, it is open for a short time, in
+ *     which {@link RequestFilter} names the limit.
  * <li>A request must arrive within a time limit. Jetty itself limits only the pause between two bytes.
  * <li>The header {@code Upgrade} is ignored. If a proxy removes the header {@code Connection} that belongs to it, Jetty
  *     would refuse the request.
@@ -45,8 +47,8 @@ final class HttpConnections extends HttpConnectionFactory {
         this.arrival = arrival;
     }
 
-    /** Returns the place of a connection that this class created. */
-    static Place placeOf(ConnectionMetaData connection) {
+    /** Returns the place of a connection that this class created; null if the connection is over the limit. */
+    static @Nullable Place placeOf(ConnectionMetaData connection) {
         return (Place) connection.getAttribute(PLACE);
     }
 
@@ -58,6 +60,7 @@ final class HttpConnections extends HttpConnectionFactory {
     private final class LimitedConnection extends HttpConnection {
         private Scheduler.@Nullable Task limit;
         private volatile @Nullable Place place;
+        private volatile Scheduler.@Nullable Task refusal;
 
         LimitedConnection(HttpConfiguration http, Connector connector, EndPoint endPoint) {
             super(http, connector, endPoint);
@@ -68,11 +71,14 @@ final class HttpConnections extends HttpConnectionFactory {
             EndPoint client = getEndPoint();
             place = places.enter(client.getRemoteSocketAddress(), HttpLimits.CONNECTION_BYTES, client::close)
                     .orElse(null);
-            if (place == null) {
+            if (place != null) {
+                setAttribute(PLACE, place);
+            } else if (places.refusals().begin()) {
+                refusal = getConnector().getScheduler().schedule(client::close, Refusals.TIME);
+            } else {
                 client.close();
                 return;
             }
-            setAttribute(PLACE, place);
             arriving();
             super.onOpen();
         }
@@ -82,6 +88,10 @@ final class HttpConnections extends HttpConnectionFactory {
             arrived();
             if (place != null) {
                 place.leave();
+            }
+            if (refusal != null) {
+                refusal.cancel();
+                places.refusals().end();
             }
             super.onClose(cause);
         }

@@ -9,6 +9,7 @@ import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -21,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses requests of foreign web pages, and requests without the right password. The pages are refused first.
- * Otherwise they could guess passwords through a user's browser.
+ * Refuses requests over the connection limit, requests of foreign web pages, and requests without the right password.
+ * The pages are refused before the password is checked. Otherwise they could guess passwords through a user's browser.
  */
 final class RequestFilter {
     private static final Logger log = LoggerFactory.getLogger(RequestFilter.class);
@@ -46,6 +47,7 @@ final class RequestFilter {
     }
 
     void register(RoutesConfig routes) {
+        routes.before(this::checkPlace);
         routes.before(context -> crossSite
                 .refusal(context.req(), connection(context).getLocalSocketAddress(), isAdminPath(context))
                 .ifPresent(answer -> answer.refuse(context)));
@@ -54,6 +56,16 @@ final class RequestFilter {
                 checkPassword(context, check);
             }
         }));
+    }
+
+    /** A connection over the limit gets one answer. Probes pass, so that no supervisor ends a server that has clients. */
+    private void checkPlace(Context context) {
+        if (HttpConnections.placeOf(connection(context)) == null) {
+            context.header("Connection", "close");
+            if (!console || !AdminApi.isProbeOfService(context.path())) {
+                Answer.TOO_MANY_CONNECTIONS.refuse(context);
+            }
+        }
     }
 
     private boolean isAdminPath(Context context) {
@@ -77,7 +89,7 @@ final class RequestFilter {
             return;
         }
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
-        Place place = HttpConnections.placeOf(connection);
+        Place place = Objects.requireNonNull(HttpConnections.placeOf(connection));
         if (!place.isPasswordAccepted() || !check.isRight(attempt)) {
             Judgement judgement = check.judge(connection.getRemoteSocketAddress(), attempt);
             Executor later = CompletableFuture.delayedExecutor(

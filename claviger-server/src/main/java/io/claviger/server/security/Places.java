@@ -61,6 +61,7 @@ public final class Places {
     private final Map<String, Integer> takenFrom = new HashMap<>();
     private final Set<Place> strangers = new LinkedHashSet<>();
     private final RareMessage refusal = new RareMessage();
+    private final Refusals refusals = new Refusals();
     private int taken;
     private long takenBytes;
 
@@ -119,6 +120,11 @@ public final class Places {
             oldestTooMany().ifPresent(Place::closeStranger);
         }
         return Optional.of(place);
+    }
+
+    /** Returns the limit of the connections that got no place. */
+    public Refusals refusals() {
+        return refusals;
     }
 
     private synchronized boolean take(Place place, int bytes, @Nullable SocketAddress from) {

@@ -4,6 +4,7 @@ import static io.claviger.server.text.LineWriter.ascii;
 
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.Refusals;
 import io.claviger.server.security.TlsEvents;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -37,7 +38,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(TextConnection.class);
     private static final byte[] BAD_REQUEST = ascii("bad-request");
     private static final byte[] OUTCOME_UNKNOWN = ascii("err,outcome unknown");
-    private static final byte[] TOO_MANY = ascii("err,too many connections");
+    private static final byte[] TOO_MANY = ascii(Refusals.LINE);
 
     private final TextFront front;
     private final LoopTools tools;

@@ -8,6 +8,7 @@ import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.Refusals;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.SessionIds;
@@ -30,7 +31,6 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +50,6 @@ public final class TextFront implements Front {
     private final MachineLoop machine;
     private final TextStats stats = new TextStats();
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-    private final AtomicInteger refusing = new AtomicInteger();
     private final SessionIds sessions;
     private final FastThreadLocal<LoopTools> tools = new FastThreadLocal<>() {
         @Override
@@ -188,8 +187,12 @@ public final class TextFront implements Front {
      * many of them.
      */
     boolean isTimeToRefuse(Channel channel) {
-        channel.closeFuture().addListener(closed -> refusing.decrementAndGet());
-        return refusing.incrementAndGet() <= TextLimits.MAX_REFUSING;
+        Refusals refusals = guard.places().refusals();
+        if (!refusals.begin()) {
+            return false;
+        }
+        channel.closeFuture().addListener(closed -> refusals.end());
+        return true;
     }
 
     Backlog backlog() {

@@ -11,12 +11,6 @@ final class TextLimits {
     /** The longest line before the password is accepted. The longest password fits. */
     static final int MAX_PASSWORD_LINE = 4 * 1024 + 16;
 
-    /**
-     * How many connections at a time get an error message when there are too many connections. Further ones are closed
-     * without a message.
-     */
-    static final int MAX_REFUSING = 64;
-
     /** The longest id of a request, in characters. */
     static final int MAX_ID = 256;
 

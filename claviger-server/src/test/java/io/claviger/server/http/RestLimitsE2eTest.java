@@ -103,6 +103,9 @@ class RestLimitsE2eTest {
         }
         RestServer.await(() -> server.connections() == 49, "49 connections");
         try (RawHttp tooMany = server.raw()) {
+            RawHttp.Reply refusal = tooMany.post("/session", "", "").reply();
+            assertThat(refusal.status()).isEqualTo(503);
+            assertThat(refusal.body()).contains("too many connections");
             assertThat(tooMany.isEnd()).isTrue();
         }
         open.forEach(RawHttp::close);
@@ -136,5 +139,20 @@ class RestLimitsE2eTest {
             assertThat(raw.reply().status()).isEqualTo(400);
         }
         assertThat(server.tryByText("broken")).isEqualTo("ok");
+    }
+
+    @Test
+    void atTheConnectionLimitAServerIsLiveAndServing_butNotReady() {
+        try (RestServer full = RestServer.withConsole(ServerConfig.builder().maxConnections(1))) {
+            // The administrator's connection takes the only place.
+            assertThat(full.connections()).isZero();
+            assertThat(full.client().send("GET", "/health/live", "").statusCode())
+                    .isEqualTo(200);
+            assertThat(full.client().send("GET", "/health/serving", "").statusCode())
+                    .isEqualTo(200);
+            HttpResponse<String> ready = full.client().send("GET", "/health/ready", "");
+            assertThat(ready.statusCode()).isEqualTo(503);
+            assertThat(ready.body()).contains("too many connections");
+        }
     }
 }

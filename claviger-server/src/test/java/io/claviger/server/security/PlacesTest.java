@@ -100,4 +100,16 @@ class PlacesTest {
         taken.forEach(Place::leave);
         assertThat(places.enter(greedy, 399_000, () -> {})).isPresent();
     }
+
+    @Test
+    void onlySomeRefusedConnectionsStayOpen() {
+        Refusals refusals = new Places(1, false).refusals();
+        for (int i = 0; i < Refusals.MAX_OPEN; i++) {
+            assertThat(refusals.begin()).isTrue();
+        }
+        assertThat(refusals.begin()).isFalse();
+        refusals.end();
+        assertThat(refusals.begin()).isTrue();
+        assertThat(refusals.begin()).isFalse();
+    }
 }

@@ -1,0 +1,80 @@
+package io.claviger.server.grpc;
+
+import io.claviger.server.security.Refusals;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/** Tells the clients of connections over the limit why they are refused, and closes the connections. Thread-safe. */
+// Netty's futures need no check: a failed operation closes the channel.
+@SuppressWarnings("FutureReturnValueIgnored")
+final class RefusedConnections implements ServerInterceptor {
+    private final Refusals refusals;
+    private final Map<SocketAddress, Channel> open = new ConcurrentHashMap<>();
+
+    RefusedConnections(Refusals refusals) {
+        this.refusals = refusals;
+    }
+
+    /** Adds a connection that is not registered yet. Returns false if there are too many; then the caller closes it. */
+    boolean add(SocketAddress client, Channel channel) {
+        if (!refusals.begin()) {
+            return false;
+        }
+        open.put(client, channel);
+        channel.closeFuture().addListener(closed -> {
+            open.remove(client, channel);
+            refusals.end();
+        });
+        channel.pipeline().addFirst(new Deadline());
+        return true;
+    }
+
+    /** Answers a client of the native protocol as the text port does. */
+    static void refuseNative(Channel channel) {
+        channel.writeAndFlush(Unpooled.copiedBuffer(Refusals.LINE + "\n", StandardCharsets.US_ASCII))
+                .addListener(ChannelFutureListener.CLOSE);
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        Channel refused = open.get(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        if (refused == null) {
+            return next.startCall(call, headers);
+        }
+        call.close(Status.UNAVAILABLE.withDescription(Refusals.MESSAGE), new Metadata());
+        // gRPC still sends the answer, and tells the client to make its next call on a new connection.
+        refused.eventLoop().execute(refused::close);
+        return new ServerCall.Listener<>() {};
+    }
+
+    /** Closes a connection after a short time. It comes before gRPC's handler, which would wait for pending calls. */
+    private static final class Deadline extends ChannelInboundHandlerAdapter {
+        @Override
+        public void handlerAdded(ChannelHandlerContext context) {
+            Future<?> end =
+                    context.executor().schedule(() -> context.close(), Refusals.TIME.toMillis(), TimeUnit.MILLISECONDS);
+            context.channel().closeFuture().addListener(closed -> end.cancel(false));
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            context.close();
+        }
+    }
+}
