@@ -86,7 +86,7 @@ public final class RemoteAdmin implements AutoCloseable {
      *
      * @param capacity the total number of permits
      * @param available the number of free permits; a waiter may need more than that
-     * @param holders the grants, the oldest token first
+     * @param holders the grants, the oldest token first. The server cuts a very long list: see {@link #unlistedPermits()}
      * @param waiters the queue, the oldest first, cut to the requested number
      * @param waiting the length of the whole queue, including the waiters that were cut
      */
@@ -94,6 +94,13 @@ public final class RemoteAdmin implements AutoCloseable {
             String name, int capacity, int available, List<Claim> holders, List<Claim> waiters, int waiting) {
         /** The capacity of a reader-writer lock. A reader takes one permit, a writer takes all. */
         public static final int READER_WRITER_CAPACITY = Limits.READ_WRITE_CAPACITY;
+
+        /** Returns how many permits are held by grants that were cut from {@link #holders()}; 0 if the list is complete. */
+        public int unlistedPermits() {
+            return capacity
+                    - available
+                    - holders.stream().mapToInt(Claim::permits).sum();
+        }
     }
 
     /**
@@ -405,9 +412,15 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     private long newestToken(String name) {
-        return readLock(name, NO_WAITERS).locks().stream()
+        List<Lock> found = readLock(name, NO_WAITERS).locks().stream()
+                .map(RemoteAdmin::lock)
+                .toList();
+        if (found.stream().anyMatch(lock -> lock.unlistedPermits() > 0)) {
+            return status().lastToken();
+        }
+        return found.stream()
                 .flatMap(lock -> lock.holders().stream())
-                .mapToLong(ClaimView::token)
+                .mapToLong(holder -> holder.token().orElse(0))
                 .max()
                 .orElse(0);
     }

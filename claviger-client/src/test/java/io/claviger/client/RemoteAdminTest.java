@@ -3,6 +3,7 @@ package io.claviger.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.DistributedSemaphore;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
@@ -22,8 +23,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@link RemoteAdmin} with a server over TCP. */
@@ -158,5 +161,26 @@ class RemoteAdminTest {
         assertThat(new RemoteAdmin.Claim(1, "host", 2, token, age, left, false, actor, true))
                 .isEqualTo(new RemoteAdmin.Claim(
                         1, "host", 2, token, age, left, false, actor, true, false, Optional.empty()));
+    }
+
+    @Test
+    @Tag("full")
+    void aCutListOfHoldersSaysSo_andAllHoldersAreRevoked() {
+        int holders = 17_000;
+        try (LockClient client = LockClient.connect("claviger://" + url + "?label=" + "x".repeat(1_024));
+                RemoteAdmin admin = admin(url)) {
+            DistributedSemaphore pool = client.semaphore("pool", holders);
+            IntStream.range(0, holders)
+                    .mapToObj(i -> pool.acquireAsync())
+                    .toList()
+                    .forEach(CompletableFuture::join);
+
+            Lock cut = admin.lock("pool").orElseThrow().lock();
+            assertThat(cut.holders().size()).isBetween(1, holders - 1);
+            assertThat(cut.unlistedPermits()).isEqualTo(holders - cut.holders().size());
+            assertThat(admin.locks("", "", 1).locks().get(0).unlistedPermits()).isEqualTo(cut.unlistedPermits());
+
+            assertThat(admin.unlock("pool", Grants.all(), Urgency.NOW)).isEqualTo(holders);
+        }
     }
 }

@@ -30,6 +30,7 @@ final class AdminJson {
         JsonArray holders = new JsonArray();
         lock.holders().forEach(holder -> holders.add(holder(holder)));
         json.add("holders", holders);
+        json.addProperty("unlisted_permits", lock.unlistedPermits());
         return json;
     }
 

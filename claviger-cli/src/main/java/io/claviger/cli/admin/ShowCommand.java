@@ -38,6 +38,7 @@ public final class ShowCommand extends OneLockCommand {
         Table holders = new Table(HOLDERS, columns());
         lock.holders().forEach(holder -> holders.add(holderRow(lock, holder)));
         print(holders);
+        LockWords.unlisted(lock).ifPresent(out()::println);
         Table waiters = new Table(WAITERS, columns());
         lock.waiters()
                 .forEach(waiter -> waiters.add(List.of(LockWords.who(lock, waiter), LockWords.age(waiter.age()))));

@@ -15,6 +15,8 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Grants;
+import io.claviger.client.RemoteAdmin.Lock;
+import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.Urgency;
 import java.time.Duration;
 import java.util.List;
@@ -94,24 +96,23 @@ public final class UnlockCommand extends AdminCommand {
                 out().println(outcome + "now");
                 return 0;
             }
-            List<Claim> held = heldAfter(wait, admin, lock);
+            Optional<Lock> held = heldAfter(wait, admin);
             out().println(outcome + (held.isEmpty() ? "now" : "when the holder confirms, or when its lease ends"));
-            warnOfSilentHolders(held);
+            held.ifPresent(still -> warnOfSilentHolders(still.holders()));
             return held.isEmpty() || wait.isZero() ? 0 : NOTHING;
         }
     }
 
     /**
-     * Returns the grants that were revoked and are still held. <b>Blocks</b> until there are none, or until the
-     * limit has passed.
+     * Returns the lock if a revoked grant may still hold it. <b>Blocks</b> until none does, or until the limit has
+     * passed.
      */
-    private static List<Claim> heldAfter(Duration limit, RemoteAdmin admin, String name) throws InterruptedException {
+    private Optional<Lock> heldAfter(Duration limit, RemoteAdmin admin) throws InterruptedException {
         long start = System.nanoTime();
         while (true) {
-            List<Claim> held = admin.lock(name).stream()
-                    .flatMap(found -> found.lock().holders().stream())
-                    .filter(Claim::revoked)
-                    .toList();
+            Optional<Lock> held = admin.lock(lock)
+                    .map(Report::lock)
+                    .filter(found -> found.holders().stream().anyMatch(Claim::revoked) || mayBeUnlisted(found));
             if (held.isEmpty() || System.nanoTime() - start >= limit.toNanos()) {
                 return held;
             }
@@ -119,12 +120,20 @@ public final class UnlockCommand extends AdminCommand {
         }
     }
 
+    /** Returns whether the revoked grant may be cut from the list. The grants of --all are the oldest, so they come first. */
+    private boolean mayBeUnlisted(Lock found) {
+        return !all
+                && found.unlistedPermits() > 0
+                && found.holders().stream().allMatch(holder -> holder.token().orElse(0) < token.orElse(Long.MAX_VALUE));
+    }
+
     /**
      * Warns of holders that are LDLM's clients without a lock timeout. The server cannot tell them about the loss, and
      * their lease never ends.
      */
-    private void warnOfSilentHolders(List<Claim> held) {
-        boolean silent = held.stream()
+    private void warnOfSilentHolders(List<Claim> holders) {
+        boolean silent = holders.stream()
+                .filter(Claim::revoked)
                 .anyMatch(holder -> holder.leaseLeft().isEmpty()
                         && LDLM.matcher(holder.label()).matches());
         if (silent) {

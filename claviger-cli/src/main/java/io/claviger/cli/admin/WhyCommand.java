@@ -40,8 +40,8 @@ public final class WhyCommand extends OneLockCommand {
         if (holders.size() == 1) {
             lines.add(holder(lock, holders.get(0)) + " " + waiters(lock));
         } else {
-            lines.add(holders.size() + " clients hold " + TerminalText.of(lock.name())
-                    + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
+            lines.add((lock.unlistedPermits() > 0 ? "More than " : "") + holders.size() + " clients hold "
+                    + TerminalText.of(lock.name()) + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
             holders.stream()
                     .limit(MAX_TOLD)
                     .forEach(holder ->
@@ -49,6 +49,7 @@ public final class WhyCommand extends OneLockCommand {
             if (holders.size() > MAX_TOLD) {
                 lines.add("  … and " + LockWords.number(holders.size() - MAX_TOLD) + " more");
             }
+            LockWords.unlisted(lock).ifPresent(lines::add);
             lines.add(waiters(lock));
         }
         LockWords.deadlock(report).ifPresent(lines::add);

@@ -2,6 +2,7 @@ package io.claviger.cli.ldlm;
 
 import io.claviger.ClavigerException;
 import io.claviger.ServerAddress;
+import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -125,6 +126,7 @@ public final class LdlmLock {
         while (!page.locks().isEmpty()) {
             for (Lock lock : page.locks()) {
                 lock.holders().forEach(holder -> line(lock, holder));
+                LockWords.unlisted(lock).ifPresent(cut -> err.print(cut + "\n"));
                 any |= !lock.holders().isEmpty();
             }
             // The reader may have closed the output.
@@ -159,7 +161,9 @@ public final class LdlmLock {
                 .filter(holder -> key.isEmpty() || key.equals(holder.key()))
                 .toList();
         if (key.isPresent() && chosen.isEmpty()) {
-            return fail("failed to unlock lock: invalid lock key");
+            return fail(LockWords.unlisted(found.get().lock())
+                    .map(cut -> "failed to unlock lock: " + cut + " Use claviger unlock --now --key")
+                    .orElse("failed to unlock lock: invalid lock key"));
         }
         if (chosen.size() > 1 && !arguments.all()) {
             return fail("failed to unlock lock: it has " + holders.size()

@@ -47,7 +47,7 @@ public final class LockWords {
         int held = lock.capacity() - lock.available();
         if (holders.size() > 1) {
             return (isReaderWriter(lock)
-                            ? counted(holders.size(), "reader")
+                            ? counted(held, "reader")
                             : number(held) + " of " + counted(lock.capacity(), "permit"))
                     + mark;
         }
@@ -60,6 +60,15 @@ public final class LockWords {
                 + (only.kept() ? " (ended, --at-least)" : "")
                 + share
                 + mark;
+    }
+
+    /** Returns a sentence about the holders that the server has cut from its list; empty if the list is complete. */
+    public static Optional<String> unlisted(Lock lock) {
+        return lock.unlistedPermits() == 0
+                ? Optional.empty()
+                : Optional.of("The server lists only the oldest "
+                        + counted(lock.holders().size(), "holder") + " of " + quoted(lock.name()) + ". Others hold "
+                        + counted(lock.unlistedPermits(), "more permit") + ".");
     }
 
     private static boolean isWriter(Claim claim) {

@@ -82,7 +82,9 @@ final class NotGranted {
                 .findFirst()
                 .map(first -> first.kept()
                         ? LockWords.kept(first, "it")
-                        : LockWords.process(first) + more(holders.size() - 1) + ", for " + LockWords.age(first.age()));
+                        : LockWords.process(first)
+                                + (report.lock().unlistedPermits() > 0 ? " and many more" : more(holders.size() - 1))
+                                + ", for " + LockWords.age(first.age()));
     }
 
     private static Optional<String> words(List<io.claviger.Holder> holders) {

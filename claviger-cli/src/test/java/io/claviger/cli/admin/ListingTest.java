@@ -11,6 +11,7 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
+import io.claviger.client.RemoteAdmin.Report;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -105,6 +106,18 @@ class ListingTest {
         assertThat(LsCommand.row(lock(5, 1, 1_234, revoked, run)))
                 .containsExactly("n", "4 of 5 permits (revoked)", "1m 10s", "1,234");
         assertThat(LsCommand.row(lock(1, 1, 1))).containsExactly("n", "", "", "1");
+    }
+
+    @Test
+    void aCutListOfHoldersIsNamed_andAllReadersAreCounted() {
+        Claim reader = claim("web1", false, false);
+        Lock cut = lock(Lock.READER_WRITER_CAPACITY, Lock.READER_WRITER_CAPACITY - 5_000, 0, reader, reader);
+        String sentence = "The server lists only the oldest 2 holders of 'n'. Others hold 4,998 more permits.";
+        assertThat(LsCommand.row(cut)).contains("5,000 readers");
+        assertThat(WhyCommand.sentences(new Report(cut, List.of()), ""))
+                .contains("More than 2 clients hold n:", sentence);
+        assertThat(AdminJson.lock(cut).get("unlisted_permits").getAsInt()).isEqualTo(4_998);
+        assertThat(LockWords.unlisted(lock(5, 3, 0, reader, reader))).isEmpty();
     }
 
     @Test

@@ -1,5 +1,5 @@
 // One lock: why clients wait, who is next, what happened before, and how to revoke the lock.
-import {Command, Lease, Table, Who, url} from './parts.js';
+import {Command, Lease, Table, Who, url, unlisted} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
 import {command, count, details, many, person, plain, shown, stamp, whole} from './text.js';
@@ -40,6 +40,7 @@ const Client = ({client}) => html`<td title=${client.label}><${Who} client=${cli
 
 function Holders({lock}) {
   const several = lock.holders.length > 1;
+  const hidden = unlisted(lock);
   // The button needs the room of the lease on a phone.
   const wide = several ? 'w1' : '';
   const held = count(lock.capacity - lock.available);
@@ -53,7 +54,8 @@ function Holders({lock}) {
         head=${[['', 'Client'], ['w1', 'Process'], ['num', 'Held for'], ['num ' + wide, 'Lease left'], ['num w1', 'Token'], ...several ? [['', '']] : []]}>
       <tbody>${lock.holders.map(claim => html`<tr key=${claim.token}><${Client} client=${claim.client} />
         <td class="num">${whole(lasting(claim.seconds))}</td><td class=${'num ' + wide}>${left(claim)}</td>
-        <td class="num dim w1">${claim.token}</td>${several && html`<td class="num">${button(claim)}</td>`}</tr>`)}</tbody><//></section>`;
+        <td class="num dim w1">${claim.token}</td>${several && html`<td class="num">${button(claim)}</td>`}</tr>`)}</tbody><//>
+    ${hidden > 0 && html`<p class="pager">Newer holders have ${many(hidden, 'more permit')}.</p>`}</section>`;
 }
 
 function Queue({lock}) {

@@ -101,3 +101,6 @@ const longest = new Map();
 
 /** When something ends that the server counts down; in words if it has no end. */
 export const EndsIn = ({seconds, never}) => seconds == null ? never : whole(seconds * 1000 - lasting(0));
+
+/** The permits of the holders that the server has cut from its list. */
+export const unlisted = lock => lock.holders.reduce((rest, claim) => rest - claim.permits, lock.capacity - lock.available);
