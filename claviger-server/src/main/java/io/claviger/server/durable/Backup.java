@@ -57,6 +57,11 @@ public final class Backup {
 
     private static final class DatedCopy extends StateCopy {
         private final Instant begun = Instant.now();
+
+        DatedCopy() {
+            // A backup has its process to itself, so it may use the whole heap.
+            super(() -> {});
+        }
     }
 
     /**
