@@ -280,6 +280,15 @@ public final class LockMachine {
         return new Queries(state).summaries(contended);
     }
 
+    /**
+     * Starts a copy of the same facts that is made in short steps. The start only copies a reference to each name.
+     *
+     * @param contended whether to copy only names with waiters
+     */
+    public LockCopy startCopy(boolean contended) {
+        return new LockCopy(state, contended);
+    }
+
     /** Returns what a session holds and waits for, the oldest request first, up to a limit. */
     public List<SessionClaim> claims(long session, int limit) {
         return new Queries(state).claims(session, limit);

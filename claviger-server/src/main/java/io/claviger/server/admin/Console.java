@@ -2,6 +2,7 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
+import io.claviger.engine.LockCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
@@ -14,15 +15,16 @@ import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Shortage;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Answers the questions of the console. Each method returns an object of {@link Views}, which becomes the JSON of the
  * admin API. Thread-safe; never blocks.
  *
- * <p>The engine's thread only copies the facts. Threads of the caller search and sort them. Simultaneous
+ * <p>The engine's thread only copies the facts, in short steps. Other threads search and sort them. Simultaneous
  * searches share a copy.
  */
 public final class Console {
@@ -50,8 +52,9 @@ public final class Console {
     private static final int MAX_HOLDERS = 100;
     private static final int MAX_WAITERS = 100;
 
-    /** How many waiters of a lock are searched for the other locks that they hold. */
-    private static final int SEARCHED_WAITERS = 1_000;
+    /** The pause between two steps of a copy. An event loop reads its sockets only when it has no tasks for a moment. */
+    private static final Executor AFTER_PAUSE =
+            CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
     private static final int MAX_CLAIMS = 10;
     private static final int MAX_STARTS = 20;
@@ -61,7 +64,7 @@ public final class Console {
     private final MachineLoop loop;
     private final ServerStatus server;
     private final SharedCopy<Described> contention;
-    private final SharedCopy<List<LockSummary>> allLocks;
+    private final SharedCopy<LockCopy> allLocks;
     private final SharedCopy<AllSessions> allSessions;
     private volatile @Nullable PrometheusPage metrics;
 
@@ -70,11 +73,25 @@ public final class Console {
         this.sequencer = sequencer;
         this.loop = loop;
         this.server = server;
-        this.contention =
-                new SharedCopy<>(() -> sequencer.query(Console::contention).thenApply(Described::new));
-        this.allLocks = new SharedCopy<>(() -> sequencer.query(machine -> machine.summaries(false)));
-        this.allSessions = new SharedCopy<>(
-                () -> sequencer.query(machine -> new AllSessions(machine.sessions(), waitingSessions(machine))));
+        this.contention = new SharedCopy<>(
+                () -> copy(true).thenComposeAsync(this::contention).thenApply(Described::new));
+        this.allLocks = new SharedCopy<>(() -> copy(false));
+        this.allSessions = new SharedCopy<>(() -> copy(true)
+                .thenCompose(contended ->
+                        sequencer.query(machine -> new AllSessions(machine.sessions(), contended.waitingSessions()))));
+    }
+
+    /** Copies the locks, or those with waiters. The engine serves its clients between the steps. */
+    private CompletionStage<LockCopy> copy(boolean contended) {
+        return sequencer.query(machine -> machine.startCopy(contended)).thenCompose(this::complete);
+    }
+
+    private CompletionStage<LockCopy> complete(LockCopy copy) {
+        return sequencer
+                .query(machine -> copy.advance())
+                .thenCompose(isComplete -> isComplete
+                        ? CompletableFuture.completedFuture(copy)
+                        : CompletableFuture.completedFuture(copy).thenComposeAsync(this::complete, AFTER_PAUSE));
     }
 
     /**
@@ -100,13 +117,17 @@ public final class Console {
                 threads);
     }
 
-    private static Contention contention(LockMachine machine) {
-        List<LockSummary> contended = machine.summaries(true);
-        List<Contention.Blocked> most = first(contended, BY_WAITING_TIME, PAGE).stream()
-                .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
-                        .map(view -> new Contention.Blocked(view, lock.waitedSeconds())))
-                .toList();
-        return new Contention(State.of(machine), contended.size(), most);
+    private CompletionStage<Contention> contention(LockCopy contended) {
+        List<LockSummary> worst = first(contended.stream(), BY_WAITING_TIME, PAGE);
+        return sequencer.query(machine -> new Contention(
+                State.of(machine),
+                contended.size(),
+                worst.stream()
+                        .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
+                                // The waiters may have left since the copy.
+                                .filter(view -> view.waiting() > 0)
+                                .map(view -> new Contention.Blocked(view, lock.waitedSeconds())))
+                        .toList()));
     }
 
     /** The locks with waiters. The first search describes them for all others, which follow on the same thread. */
@@ -137,12 +158,11 @@ public final class Console {
         Predicate<LockSummary> wanted = matches(text, lock -> lock.name() + '\n' + lock.label());
         return allLocks.search(
                         all -> {
-                            List<LockSummary> found = all.stream()
-                                    .filter(wanted.and(filter::matches))
-                                    .toList();
-                            List<LockSummary> shown = page(first(found, sort.order(), page * PAGE), page);
+                            Predicate<LockSummary> found = wanted.and(filter::matches);
+                            List<LockSummary> shown =
+                                    page(first(all.stream().filter(found), sort.order(), page * PAGE), page);
                             int total = all.size();
-                            int matching = found.size();
+                            int matching = (int) all.stream().filter(found).count();
                             int waited = count(all, LockFilter.WAITED);
                             int longHeld = count(all, LockFilter.LONG);
                             int semaphores = count(all, LockFilter.SEMAPHORES);
@@ -161,7 +181,7 @@ public final class Console {
                 .thenCompose(Function.identity());
     }
 
-    private static int count(List<LockSummary> locks, LockFilter filter) {
+    private static int count(LockCopy locks, LockFilter filter) {
         return (int) locks.stream().filter(filter::matches).count();
     }
 
@@ -214,7 +234,7 @@ public final class Console {
                                             !onlyWaiting || all.waiting().contains(session.id()))
                                     .filter(wanted)
                                     .toList();
-                            List<SessionView> shown = page(first(found, BY_CLAIMS, page * PAGE), page);
+                            List<SessionView> shown = page(first(found.stream(), BY_CLAIMS, page * PAGE), page);
                             int total = all.sessions().size();
                             int matching = found.size();
                             int waiting = all.waiting().size();
@@ -233,15 +253,6 @@ public final class Console {
     }
 
     private record AllSessions(List<SessionView> sessions, Set<Long> waiting) {}
-
-    private static Set<Long> waitingSessions(LockMachine machine) {
-        Set<Long> waiting = new HashSet<>();
-        for (LockSummary lock : machine.summaries(true)) {
-            machine.lock(lock.name(), 0, SEARCHED_WAITERS)
-                    .ifPresent(view -> view.waiters().forEach(waiter -> waiting.add(waiter.session())));
-        }
-        return waiting;
-    }
 
     /**
      * Returns a page of the key-value store, without the values.
@@ -352,16 +363,16 @@ public final class Console {
     }
 
     /** Returns the first elements in an order. Sorts only these, because there may be very many. */
-    static <T> List<T> first(List<T> all, Comparator<T> order, int limit) {
+    static <T> List<T> first(Stream<T> all, Comparator<T> order, int limit) {
         PriorityQueue<T> best = new PriorityQueue<>(order.reversed());
-        for (T each : all) {
+        all.forEach(each -> {
             if (best.size() < limit) {
                 best.add(each);
             } else if (order.compare(each, best.element()) < 0) {
                 best.remove();
                 best.add(each);
             }
-        }
+        });
         List<T> sorted = new ArrayList<>(best);
         sorted.sort(order);
         return sorted;

@@ -1,0 +1,123 @@
+package io.claviger.engine;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A copy of the main facts about the names in use. It is made in short steps, between which the engine may apply
+ * commands. It contains each name that is in use from its start to its last step, exactly once. Other names may be
+ * missing.
+ *
+ * <p>The steps must run on the engine's thread. Any thread may read the complete copy.
+ */
+public final class LockCopy {
+    /** How many names and waiters a step reads. It always reads the whole queue of a name. */
+    static final int STEP = 10_000;
+
+    private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
+    private final MachineState state;
+    private final boolean contended;
+    private final List<Part> parts = new ArrayList<>();
+    private final Set<Long> waitingSessions = new HashSet<>();
+    private List<LockState> locks;
+    private int next;
+
+    LockCopy(MachineState state, boolean contended) {
+        this.state = state;
+        this.contended = contended;
+        this.locks = new ArrayList<>();
+        if (!contended || state.waiters > 0) {
+            locks = new ArrayList<>(state.locks.size());
+            state.locks.forEach(locks::add);
+        }
+    }
+
+    /** Copies some more names. Returns whether the copy is complete. */
+    public boolean advance() {
+        List<LockState> found = new ArrayList<>();
+        for (int read = 0; read < STEP && next < locks.size(); read++) {
+            LockState lock = locks.get(next++);
+            // A name that became free meanwhile has no holders.
+            if (lock.holders != null && (!contended || lock.queue != null)) {
+                found.add(lock);
+                read += lock.waiters();
+            }
+        }
+        Part part = new Part(found.size());
+        found.forEach(part::add);
+        parts.add(part);
+        if (next < locks.size()) {
+            return false;
+        }
+        locks = List.of();
+        next = 0;
+        return true;
+    }
+
+    /** Returns the copied names, in no order. */
+    public Stream<LockSummary> stream() {
+        return parts.stream().flatMap(part -> IntStream.range(0, part.size).mapToObj(part::get));
+    }
+
+    /** Returns the number of copied names. */
+    public int size() {
+        return parts.stream().mapToInt(part -> part.size).sum();
+    }
+
+    /** Returns the sessions that wait for one of the copied names. */
+    public Set<Long> waitingSessions() {
+        return Collections.unmodifiableSet(waitingSessions);
+    }
+
+    private long seconds(Claim claim) {
+        return Math.max(0, state.shownNanos / NANOS_PER_SECOND - claim.sinceSeconds());
+    }
+
+    /** The names of one step. They are kept in arrays, because a million new objects cause a long garbage collection. */
+    private final class Part {
+        private final String[] names;
+        private final String[] labels;
+        private final int[] capacities;
+        private final int[] waiting;
+        private final long[] heldSeconds;
+        private final long[] waitedSeconds;
+        int size;
+
+        Part(int most) {
+            names = new String[most];
+            labels = new String[most];
+            capacities = new int[most];
+            waiting = new int[most];
+            heldSeconds = new long[most];
+            waitedSeconds = new long[most];
+        }
+
+        void add(LockState lock) {
+            Claim holder = Objects.requireNonNull(lock.holders);
+            names[size] = lock.name;
+            labels[size] = holder.label();
+            capacities[size] = lock.capacity;
+            waiting[size] = lock.waiters();
+            heldSeconds[size] = seconds(holder);
+            if (lock.queue != null) {
+                Rings.forEach(lock.queue.head, claim -> claim.lockNext, waiter -> {
+                    waitedSeconds[size] += seconds(waiter);
+                    waitingSessions.add(waiter.session.id);
+                });
+            }
+            size++;
+        }
+
+        LockSummary get(int at) {
+            return new LockSummary(
+                    names[at], capacities[at], labels[at], heldSeconds[at], waiting[at], waitedSeconds[at]);
+        }
+    }
+}
