@@ -175,7 +175,7 @@ class LauncherE2eTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, ls", "CLAVIGER_JAVA_OPTS, -XX:+UseG1GC, serve"})
+    @CsvSource({"JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, ls", "CLAVIGER_JAVA_OPTS, -XX:+UseSerialGC, serve"})
     void theUsersCollectorReplacesOurs(String variable, String option, String command) throws Exception {
         Program.Result result = run(HOME, Map.of(variable, option), "claviger", command, "--help")
                 .await();

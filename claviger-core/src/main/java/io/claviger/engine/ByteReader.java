@@ -101,19 +101,27 @@ public final class ByteReader {
 
     /** Reads a text. */
     public String readText() {
-        ByteBuffer slice = readSlice(readCount());
+        int length = readCount();
+        if (length == 0) {
+            return "";
+        }
+        byte[] bytes = new byte[length];
+        buffer.get(bytes);
         try {
-            return isAscii(slice)
-                    ? StandardCharsets.ISO_8859_1.decode(slice).toString()
-                    : StandardCharsets.UTF_8.newDecoder().decode(slice).toString();
+            return isAscii(bytes)
+                    ? new String(bytes, StandardCharsets.ISO_8859_1)
+                    : StandardCharsets.UTF_8
+                            .newDecoder()
+                            .decode(ByteBuffer.wrap(bytes))
+                            .toString();
         } catch (CharacterCodingException malformed) {
             throw new CorruptDataException("a text that is not UTF-8 before position " + buffer.position());
         }
     }
 
-    private static boolean isAscii(ByteBuffer slice) {
-        for (int i = slice.position(); i < slice.limit(); i++) {
-            if (slice.get(i) < 0) {
+    private static boolean isAscii(byte[] bytes) {
+        for (byte each : bytes) {
+            if (each < 0) {
                 return false;
             }
         }

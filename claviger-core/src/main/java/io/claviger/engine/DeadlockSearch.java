@@ -144,7 +144,7 @@ final class DeadlockSearch {
         for (Claim next = holder; next != null; next = next.lockNext == holder ? null : next.lockNext) {
             stuck += isStuckHolder(next) ? next.permits : 0;
         }
-        return stuck + wait.permits <= wait.lock.capacity;
+        return stuck + wait.permits <= wait.lock.capacity();
     }
 
     private boolean isStuck(Claim wait) {

@@ -36,4 +36,7 @@ public interface EngineObserver {
      * @param claims the number of its grants and waiters, which end after this call
      */
     void sessionExpired(String label, int claims);
+
+    /** A command is complete, with all that it has ended and granted. */
+    default void applied() {}
 }

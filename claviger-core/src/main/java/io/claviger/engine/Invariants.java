@@ -55,8 +55,8 @@ final class Invariants {
             last[0] = claim.number;
             checkClaim(claim, lock);
         });
-        require(used[0] == lock.used, "permits are miscounted (S10)", lock.name);
-        require(lock.used <= lock.capacity, "more permits than the capacity (S1)", lock.name);
+        require(used[0] == lock.used(), "permits are miscounted (S10)", lock.name);
+        require(lock.used() <= lock.capacity(), "more permits than the capacity (S1)", lock.name);
         checkQueue(lock);
     }
 

@@ -103,7 +103,7 @@ public final class LockCopy {
             Claim holder = Objects.requireNonNull(lock.holders);
             names[size] = lock.name;
             labels[size] = holder.label();
-            capacities[size] = lock.capacity;
+            capacities[size] = lock.capacity();
             waiting[size] = lock.waiters();
             heldSeconds[size] = seconds(holder);
             if (lock.queue != null) {

@@ -21,8 +21,7 @@ import java.util.function.Consumer;
  *
  * <p><b>Cost.</b> Every command takes O(1) time, plus one heap operation if it starts a lease, plus O(1) for each claim
  * that it ends or grants. A held lock takes about 190 bytes with its name. A lease and a minimum time take 16 more
- * bytes each. In a large machine, two kinds of commands can take long: those that double the size of a table, and those
- * that end a session with very many locks.
+ * bytes each. In a large machine, only a command that ends or grants very many claims takes long.
  *
  * <p>Not thread-safe: the caller applies one command at a time. Example:
  *
@@ -89,7 +88,9 @@ public final class LockMachine {
     public List<Event> apply(long index, long nowNanos, Command command) {
         Objects.requireNonNull(command, "command");
         state.advance(index, nowNanos);
-        return new Step(state, index).run(command);
+        List<Event> events = new Step(state, index).run(command);
+        state.observer.applied();
+        return events;
     }
 
     /** Sets the observer of this engine. It replaces an earlier one. */
@@ -304,8 +305,8 @@ public final class LockMachine {
     }
 
     /**
-     * Returns a page of the names in use, in the order of their UTF-16 code units. Takes O(names) time and O(page)
-     * memory.
+     * Returns a page of the names in use, in the order of their UTF-16 code units. A page can take O(names) time, and
+     * all pages of a listing together take O(names log names).
      *
      * @param prefix the start of the names; empty for all names
      * @param after the last name of the previous page; empty for the first page
@@ -319,6 +320,15 @@ public final class LockMachine {
     /** Returns the live sessions, in the order of their ids. */
     public List<SessionView> sessions() {
         return new Queries(state).sessions();
+    }
+
+    /**
+     * Returns a page of the live sessions, in the order of their ids as unsigned numbers. It costs as much as a page of names.
+     *
+     * @param after the last id of the previous page; 0 for the first page
+     */
+    public List<SessionView> sessions(long after, int limit) {
+        return new Queries(state).sessions(after, limit);
     }
 
     /** Returns the position of a waiter in its queue, 1 for the next to be granted; empty if the key does not wait. */

@@ -2,15 +2,12 @@ package io.claviger.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** A name in use, with its holders and its queue. A name that is not in use has no such object (L8). */
-final class LockState {
-    static final int FORGOTTEN = -1;
-
+/**
+ * A name in use, with its holders and its queue. A name that is not in use has no such object (L8). This class is a mutex,
+ * which needs no counters and takes 24 bytes.
+ */
+class LockState {
     final String name;
-    final int capacity;
-
-    /** The number of permits in use, or {@link #FORGOTTEN} after the engine has removed the name. */
-    int used;
 
     /** The holder with the oldest token. The others follow in a ring. */
     @Nullable
@@ -30,13 +27,54 @@ final class LockState {
         }
     }
 
-    LockState(String name, int capacity) {
-        this.name = name;
-        this.capacity = capacity;
+    /** A name with more than one permit. */
+    private static final class Shared extends LockState {
+        private final int capacity;
+        private int used;
+
+        Shared(String name, int capacity) {
+            super(name);
+            this.capacity = capacity;
+        }
+
+        @Override
+        int capacity() {
+            return capacity;
+        }
+
+        @Override
+        int used() {
+            return used;
+        }
+
+        @Override
+        void count(int permits) {
+            used += permits;
+        }
     }
 
+    private LockState(String name) {
+        this.name = name;
+    }
+
+    static LockState of(String name, int capacity) {
+        return capacity == 1 ? new LockState(name) : new Shared(name, capacity);
+    }
+
+    int capacity() {
+        return 1;
+    }
+
+    /** Returns the number of permits in use. */
+    int used() {
+        return holders == null ? 0 : 1;
+    }
+
+    /** Counts permits that are taken, or returned if the number is negative. */
+    void count(int permits) {}
+
     boolean fits(int permits) {
-        return permits <= capacity - used;
+        return permits <= capacity() - used();
     }
 
     boolean isIdle() {
@@ -49,12 +87,12 @@ final class LockState {
 
     void addHolder(Claim claim) {
         holders = append(holders, claim);
-        used += claim.permits;
+        count(claim.permits);
     }
 
     void removeHolder(Claim claim) {
         holders = unlink(holders, claim);
-        used -= claim.permits;
+        count(-claim.permits);
     }
 
     /** Replaces a holder with another one that has the same token and the same permits. */

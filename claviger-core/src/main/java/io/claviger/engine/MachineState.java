@@ -13,6 +13,8 @@ final class MachineState {
     final Tables.ByName locks;
     final Tables.ByKey claims;
     final Tables.ById sessions;
+    final SortedWindows<String, LockState> sortedLocks;
+    final SortedWindows<Long, SessionState> sortedSessions;
     final DeadlineHeap deadlines = new DeadlineHeap();
     final Actors actors = new Actors();
     final Records records = new Records();
@@ -67,6 +69,8 @@ final class MachineState {
         this.locks = new Tables.ByName(hash);
         this.claims = new Tables.ByKey(hash);
         this.sessions = new Tables.ById(hash);
+        this.sortedLocks = new SortedWindows<>(locks, lock -> lock.name, String::compareTo);
+        this.sortedSessions = new SortedWindows<>(sessions, session -> session.id, Long::compareUnsigned);
         this.lastIndex = start;
         this.lastToken = start;
     }
@@ -138,6 +142,7 @@ final class MachineState {
 
     void add(SessionState session) {
         sessions.add(session);
+        sortedSessions.added(session);
         deadlines.arm(session);
         if (session.share.sessions++ == 0) {
             shares.put(session.share.address, session.share);
@@ -148,7 +153,8 @@ final class MachineState {
 
     void remove(SessionState session) {
         deadlines.disarm(session);
-        sessions.remove(session);
+        require(sessions.remove(session));
+        sortedSessions.removed(session);
         count(session, -session.bytes());
         countReplies(session, 0);
         if (--session.share.sessions == 0) {
@@ -177,8 +183,9 @@ final class MachineState {
     }
 
     LockState addLock(String name, int capacity) {
-        LockState lock = new LockState(name, capacity);
+        LockState lock = LockState.of(name, capacity);
         locks.add(lock);
+        sortedLocks.added(lock);
         bytes += lockBytes(name);
         return lock;
     }
@@ -284,8 +291,14 @@ final class MachineState {
         if (claim.hasActor()) {
             actors.remove(claim);
         }
-        claims.remove(claim);
+        require(claims.remove(claim));
         claim.session.remove(claim);
+    }
+
+    private static void require(boolean removed) {
+        if (!removed) {
+            throw new IllegalStateException("the element is not in its table");
+        }
     }
 
     /** Stores a record, and replaces any record with the same key. */
@@ -302,12 +315,11 @@ final class MachineState {
         records.remove(record);
     }
 
-    /** Removes a name that has no holders and no waiters (L8). */
+    /** Removes a name that has no holders and no waiters (L8), unless that has happened. */
     void forgetIfIdle(LockState lock) {
-        if (lock.isIdle() && lock.used != LockState.FORGOTTEN) {
-            locks.remove(lock);
+        if (lock.isIdle() && locks.remove(lock)) {
+            sortedLocks.removed(lock);
             bytes -= lockBytes(lock.name);
-            lock.used = LockState.FORGOTTEN;
         }
     }
 }

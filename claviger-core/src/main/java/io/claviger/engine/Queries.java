@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the state of the engine without changing it. */
@@ -42,7 +41,7 @@ final class Queries {
         if (lock.queue != null) {
             Rings.forEach(lock.queue.head, claim -> claim.lockNext, claim -> waited[0] += seconds(claim));
         }
-        return new LockSummary(lock.name, lock.capacity, holder.label(), seconds(holder), lock.waiters(), waited[0]);
+        return new LockSummary(lock.name, lock.capacity(), holder.label(), seconds(holder), lock.waiters(), waited[0]);
     }
 
     List<SessionClaim> claims(long session, int limit) {
@@ -71,21 +70,19 @@ final class Queries {
         return oldest;
     }
 
-    /** Searches all names but keeps only one page of them, so the memory does not depend on the number of names. */
     List<LockView> locks(String prefix, String after, int limit, int maxWaiters) {
-        PriorityQueue<LockState> page = new PriorityQueue<>(
-                Comparator.comparing((LockState lock) -> lock.name).reversed());
-        state.locks.forEach(lock -> {
-            if (lock.name.startsWith(prefix) && lock.name.compareTo(after) > 0) {
-                page.add(lock);
-                if (page.size() > limit) {
-                    page.poll();
-                }
-            }
-        });
-        return page.stream()
-                .sorted(Comparator.comparing(lock -> lock.name))
+        boolean within = after.compareTo(prefix) >= 0;
+        return state
+                .sortedLocks
+                .page(within ? after : prefix, !within, lock -> lock.name.startsWith(prefix), limit)
+                .stream()
                 .map(lock -> view(lock, Integer.MAX_VALUE, maxWaiters))
+                .toList();
+    }
+
+    List<SessionView> sessions(long after, int limit) {
+        return state.sortedSessions.page(after, false, session -> true, limit).stream()
+                .map(this::view)
                 .toList();
     }
 
@@ -153,8 +150,8 @@ final class Queries {
         }
         return new LockView(
                 lock.name,
-                lock.capacity,
-                lock.capacity - lock.used,
+                lock.capacity(),
+                lock.capacity() - lock.used(),
                 holders(lock, maxHolders),
                 waiters,
                 lock.waiters());

@@ -147,7 +147,7 @@ final class SnapshotReader {
         if (lock == null) {
             lock = state.addLock(name, capacity);
         }
-        check(lock.capacity == capacity, "capacity beside another of the same name", capacity);
+        check(lock.capacity() == capacity, "capacity beside another of the same name", capacity);
         OwnerKey key = in.readKey();
         check(state.claims.find(key) == null, "key used twice in session", session.id);
         int permits = in.readInt();

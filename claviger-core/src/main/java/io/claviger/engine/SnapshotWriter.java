@@ -110,7 +110,7 @@ final class SnapshotWriter {
 
     private void write(Claim claim) {
         names.write(claim.lock.name, out);
-        out.writeNumber(claim.lock.capacity);
+        out.writeNumber(claim.lock.capacity());
         out.writeKey(claim.key());
         out.writeNumber(claim.permits);
         out.writeNumber(claim.number);

@@ -411,7 +411,7 @@ final class Step {
         }
         if (lock == null) {
             lock = state.addLock(command.name(), command.capacity());
-        } else if (lock.capacity != command.capacity()) {
+        } else if (lock.capacity() != command.capacity()) {
             return Answers.rejected(session.id, Rejection.CAPACITY_MISMATCH);
         }
         return grantOrQueue(session, lock, command);
@@ -462,7 +462,7 @@ final class Step {
     static boolean isSameRequest(Claim claim, SessionState session, Acquire command) {
         return claim.session == session
                 && claim.lock.name.equals(command.name())
-                && claim.lock.capacity == command.capacity()
+                && claim.lock.capacity() == command.capacity()
                 && claim.permits == command.permits();
     }
 

@@ -7,7 +7,7 @@ final class Tables {
     private Tables() {}
 
     /** Locks by name. */
-    static final class ByName extends ProbeTable<LockState> {
+    static final class ByName extends DenseTable<LockState> {
         private final KeyedHash hash;
 
         ByName(KeyedHash hash) {
@@ -21,19 +21,19 @@ final class Tables {
 
         @Nullable
         LockState find(String name) {
-            int slot = firstSlot(hash.of(name));
-            for (LockState lock = at(slot); lock != null; lock = at(slot)) {
+            int code = hash.of(name);
+            for (int position = firstMatch(code); position != END; position = nextMatch(position, code)) {
+                LockState lock = at(position);
                 if (lock.name.equals(name)) {
                     return lock;
                 }
-                slot = nextSlot(slot);
             }
             return null;
         }
     }
 
     /** Claims by owner key. */
-    static final class ByKey extends ProbeTable<Claim> {
+    static final class ByKey extends DenseTable<Claim> {
         private final KeyedHash hash;
 
         ByKey(KeyedHash hash) {
@@ -47,19 +47,19 @@ final class Tables {
 
         @Nullable
         Claim find(OwnerKey key) {
-            int slot = firstSlot(hash.of(key.high(), key.low()));
-            for (Claim claim = at(slot); claim != null; claim = at(slot)) {
+            int code = hash.of(key.high(), key.low());
+            for (int position = firstMatch(code); position != END; position = nextMatch(position, code)) {
+                Claim claim = at(position);
                 if (claim.hasKey(key)) {
                     return claim;
                 }
-                slot = nextSlot(slot);
             }
             return null;
         }
     }
 
     /** Sessions by id. */
-    static final class ById extends ProbeTable<SessionState> {
+    static final class ById extends DenseTable<SessionState> {
         private final KeyedHash hash;
 
         ById(KeyedHash hash) {
@@ -73,12 +73,12 @@ final class Tables {
 
         @Nullable
         SessionState find(long id) {
-            int slot = firstSlot(hash.of(id));
-            for (SessionState session = at(slot); session != null; session = at(slot)) {
+            int code = hash.of(id);
+            for (int position = firstMatch(code); position != END; position = nextMatch(position, code)) {
+                SessionState session = at(position);
                 if (session.id == id) {
                     return session;
                 }
-                slot = nextSlot(slot);
             }
             return null;
         }

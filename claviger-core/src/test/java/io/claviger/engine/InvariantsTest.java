@@ -29,14 +29,11 @@ class InvariantsTest {
     @Test
     void damageIsFoundAndNamed() {
         assertFound("an idle name is remembered (L8)", broken -> broken.addLock("idle", 1));
-        assertFound("permits are miscounted (S10)", broken -> lock(broken).used = 2);
-        assertFound("more permits than the capacity (S1)", broken -> {
-            LockState lock = broken.addLock("over", 1);
-            Claim claim = new Claim(lock, session(broken), key(50), 2, 0);
-            broken.register(claim, "");
-            claim.number = ++broken.lastToken;
-            lock.addHolder(claim);
-        });
+        assertFound(
+                "permits are miscounted (S10)",
+                broken -> holder(broken, 2, 1).lock.count(1));
+        assertFound("permits are miscounted (S10)", broken -> holder(broken, 1, 2));
+        assertFound("more permits than the capacity (S1)", broken -> holder(broken, 2, 3));
         assertFound("tokens out of order (S3)", broken -> holder(broken).number = broken.lastToken + 1);
         assertFound("queue out of order (L2)", broken -> waiter(broken).number = -broken.lastIndex - 1);
         assertFound("waiters are miscounted", broken -> queue(broken).length = 7);
@@ -107,7 +104,7 @@ class InvariantsTest {
         Claim stray = new Claim(lock(state), session(state), key(40), 1, 0);
         assertThatThrownBy(() -> lock(state).removeHolder(stray)).hasMessage("a claim outside its ring");
         assertThatThrownBy(() -> session(state).remove(stray)).hasMessage("a claim outside its ring");
-        LockState unused = new LockState("unused", 1);
+        LockState unused = LockState.of("unused", 1);
         assertThatThrownBy(() -> unused.removeWaiter(stray)).hasMessage("a waiter without a queue");
     }
 
@@ -118,6 +115,16 @@ class InvariantsTest {
         assertThatThrownBy(() -> new Invariants(broken).check())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining(what);
+    }
+
+    /** Adds a holder of a new name, without any check. */
+    private static Claim holder(MachineState state, int capacity, int permits) {
+        LockState lock = state.addLock("new", capacity);
+        Claim claim = new Claim(lock, session(state), key(50), permits, 0);
+        state.register(claim, "");
+        claim.number = ++state.lastToken;
+        lock.addHolder(claim);
+        return claim;
     }
 
     private void fill() {

@@ -1,7 +1,6 @@
 package io.claviger.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -16,10 +15,10 @@ import org.junit.jupiter.api.Test;
 class StructuresTest {
 
     /** A session table in which hashes collide on purpose. */
-    private static final class Colliding extends ProbeTable<Long> {
+    private static final class Colliding extends DenseTable<Long> {
         @Override
         int hashOf(Long element) {
-            return (int) (element % 5);
+            return (int) (element % 5 | element % 3 << 30);
         }
     }
 
@@ -44,7 +43,8 @@ class StructuresTest {
                 table.add(element);
                 elements.add(element);
             } else {
-                table.remove(elements.remove(random.nextInt(elements.size())));
+                assertThat(table.remove(elements.remove(random.nextInt(elements.size()))))
+                        .isTrue();
             }
             if (i % 50 == 0) {
                 assertThat(contents(table)).isEqualTo(new HashSet<>(elements));
@@ -54,10 +54,11 @@ class StructuresTest {
     }
 
     @Test
-    void removingWhatIsNotInATableFails() {
+    void removingWhatIsNotInATableChangesNothing() {
         Colliding table = new Colliding();
         table.add(1_001L);
-        assertThatThrownBy(() -> table.remove(2_001L)).isInstanceOf(IllegalStateException.class);
+        assertThat(table.remove(2_001L)).isFalse();
+        assertThat(contents(table)).containsExactly(1_001L);
     }
 
     @Test
@@ -177,7 +178,7 @@ class StructuresTest {
         assertThat(key.toString()).doesNotContain("123abcd");
     }
 
-    private static Set<Long> contents(ProbeTable<Long> table) {
+    private static Set<Long> contents(DenseTable<Long> table) {
         Set<Long> contents = new HashSet<>();
         table.forEach(contents::add);
         return contents;

@@ -95,7 +95,7 @@ public final class Table {
     }
 
     private void print(PrintWriter out) {
-        lines().forEach(out::println);
+        out.println(String.join(System.lineSeparator(), lines()));
         out.flush();
         if (out.checkError()) {
             throw new OutputClosedException();

@@ -47,7 +47,7 @@ public final class TerminalText {
 
     /** Escapes all characters that would control the terminal, or change the direction of the text around them. */
     public static String of(String text) {
-        if (text.codePoints().noneMatch(TerminalText::acts)) {
+        if (isPlain(text) || text.codePoints().noneMatch(TerminalText::acts)) {
             return text;
         }
         StringBuilder line = new StringBuilder();
@@ -63,7 +63,19 @@ public final class TerminalText {
 
     /** Returns the number of columns that the text takes on a terminal. */
     public static int width(String text) {
-        return text.codePoints().map(TerminalText::width).sum();
+        return isPlain(text)
+                ? text.length()
+                : text.codePoints().map(TerminalText::width).sum();
+    }
+
+    /** Returns whether a text is printable ASCII. A listing may have millions of such texts. */
+    private static boolean isPlain(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns the text if it fits. Otherwise returns its beginning with an ellipsis. */

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Records what happened to the locks of a server. It keeps each loss, each command of {@code claviger run}, and each
- * other grant that lasted at least a second.
+ * other grant that lasted at least a second. If very many of them end at once, one event stands for most of them.
  *
  * <p>The engine's thread calls the methods of {@link EngineObserver}, {@link #commandEnded} and {@link #unlocking}. All
  * other methods are thread-safe and never wait.
@@ -30,6 +30,9 @@ public final class History implements EngineObserver {
 
     /** How many characters of a name or label are kept. */
     static final int MAX_TEXT = 1_024;
+
+    /** How many events one command of the engine causes at most, besides those of {@code claviger run}. */
+    static final int MAX_AT_ONCE = 1_000;
 
     /** How many notes about grants that have not ended yet are kept. */
     private static final int MAX_NOTES = 10_000;
@@ -44,6 +47,11 @@ public final class History implements EngineObserver {
     private final long begin = lastNumber.get();
     private final Map<OwnerKey, Integer> exitStatuses = new Notes<>(MAX_NOTES);
     private final Map<String, String> administrators = new Notes<>(MAX_NOTES_WITH_TEXTS);
+
+    /** The events that the engine's current command would cause without the limit. */
+    private int atOnce;
+
+    private boolean omitsLoss;
 
     /** Creates an empty history. */
     public History() {}
@@ -81,7 +89,8 @@ public final class History implements EngineObserver {
         metrics.ended(grant.cause(), grant.heldNanos());
         Integer exitStatus = exitStatuses.isEmpty() ? null : exitStatuses.remove(grant.key());
         Kind kind = kind(grant.cause(), exitStatus != null);
-        if (kind != Kind.RELEASED || grant.heldNanos() >= SHORTEST_NANOS) {
+        boolean notable = kind != Kind.RELEASED || grant.heldNanos() >= SHORTEST_NANOS;
+        if (exitStatus != null || (notable && hasRoomFor(kind))) {
             add(new HistoryEvent(
                     0,
                     0,
@@ -117,8 +126,27 @@ public final class History implements EngineObserver {
     @Override
     public void sessionExpired(String label, int claims) {
         metrics.sessionExpired();
-        String locks = claims == 1 ? " lock" : " locks and requests";
-        add(event(Kind.DISCONNECTED, label, claims == 0 ? "without a lock" : "with " + claims + locks));
+        if (hasRoomFor(Kind.DISCONNECTED)) {
+            String locks = claims == 1 ? " lock" : " locks and requests";
+            add(event(Kind.DISCONNECTED, label, claims == 0 ? "without a lock" : "with " + claims + locks));
+        }
+    }
+
+    @Override
+    public void applied() {
+        if (atOnce > MAX_AT_ONCE) {
+            String more = (atOnce - MAX_AT_ONCE) + " more locks or sessions ended at the same time";
+            add(event(omitsLoss ? Kind.LOST : Kind.RELEASED, "", more));
+        }
+        atOnce = 0;
+        omitsLoss = false;
+    }
+
+    /** Counts an event of the engine's current command. Returns false if it is one too many. */
+    private boolean hasRoomFor(Kind kind) {
+        boolean room = ++atOnce <= MAX_AT_ONCE;
+        omitsLoss |= !room && kind != Kind.RELEASED;
+        return room;
     }
 
     /** Notes how the command under a lock ended. The event follows with the end of the grant. */

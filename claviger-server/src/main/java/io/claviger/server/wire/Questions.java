@@ -19,7 +19,6 @@ import io.claviger.wire.Response.ListeningPort;
 import io.claviger.wire.Response.ServerState;
 import io.claviger.wire.Shortage;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -112,10 +111,7 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
     }
 
     private static Response sessions(LockMachine machine, Request.ListSessions list) {
-        List<SessionView> found = machine.sessions().stream()
-                .filter(session -> Long.compareUnsigned(session.id(), list.after()) > 0)
-                .sorted(Comparator.comparing(SessionView::id, Long::compareUnsigned))
-                .toList();
+        List<SessionView> found = machine.sessions(list.after(), list.limit() + 1);
         List<SessionView> page =
                 fitting(found.subList(0, Math.min(list.limit(), found.size())), session -> length(session.label()));
         return new Response.Sessions(list.sequence(), page, page.size() < found.size());

@@ -2,9 +2,13 @@ package io.claviger.server.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.engine.Command;
 import io.claviger.engine.EndedGrant;
 import io.claviger.engine.EndedGrant.Cause;
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.SessionKind;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import java.io.IOException;
@@ -15,6 +19,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which events a history keeps, and that it keeps them over a restart. */
 class HistoryTest {
@@ -28,6 +34,12 @@ class HistoryTest {
 
     private static EndedGrant grant(String lock, Duration held, Cause cause) {
         return new EndedGrant(lock, KEY, 7, "ada@db1 pid 12 claviger run backup", held.toNanos(), cause);
+    }
+
+    /** Ends a grant by a command of its own. */
+    private void end(EndedGrant grant) {
+        history.ended(grant);
+        history.applied();
     }
 
     private List<HistoryEvent> all() {
@@ -58,11 +70,39 @@ class HistoryTest {
                 .isEqualTo("Revoked 'a': ada@db1 pid 12 claviger run backup, held for 90 s, by maria on bastion");
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, Released", "false, Lost"})
+    void oneEventStandsForMostLocksOfALargeSession(boolean closes, String title) {
+        LockMachine machine = new LockMachine(1, 1);
+        machine.observe(history);
+        machine.apply(
+                2,
+                0,
+                new Command.OpenSession(
+                        1, SessionKind.TIMED, closes ? 2 * LONG.toNanos() : LONG.toNanos(), KEY, "big"));
+        int locks = 3 * History.MAX_AT_ONCE;
+        for (int i = 1; i <= locks; i++) {
+            OwnerKey key = new OwnerKey(0, i);
+            machine.apply(
+                    2 + i, 0, new Command.Acquire(Origin.unnumbered(1), "n" + i, key, 1, 1, 0, Command.Waiting.NEVER));
+        }
+        history.commandEnded(new OwnerKey(0, locks), 3);
+        machine.apply(3 + locks, LONG.toNanos(), new Command.EndSession(Origin.unnumbered(1)));
+        end(grant("later", LONG, Cause.LEASE_EXPIRED));
+
+        assertThat(all()).hasSize(History.MAX_AT_ONCE + 3);
+        assertThat(all().get(0).lock()).isEqualTo("later");
+        assertThat(HistoryTask.text(all().get(1)))
+                .startsWith(title)
+                .endsWith((closes ? 1_999 : 2_000) + " more locks or sessions ended at the same time");
+        assertThat(all().get(2).exitStatus()).isEqualTo(3);
+    }
+
     @Test
     void aBusyLockDoesNotDisplaceTheOthers() {
         history.ended(grant("rare", LONG, Cause.LEASE_EXPIRED));
         for (int i = 0; i < 3 * EventStore.MAX_EVENTS_PER_LOCK; i++) {
-            history.ended(grant("busy", LONG, Cause.LEASE_EXPIRED));
+            end(grant("busy", LONG, Cause.LEASE_EXPIRED));
             history.refused("10.0.0.7");
         }
         assertThat(history.newest("rare", 0, 10)).hasSize(1);
@@ -74,7 +114,7 @@ class HistoryTest {
     void ordinaryGrantsDoNotDisplaceLosses() {
         history.ended(grant("lost", LONG, Cause.LEASE_EXPIRED));
         for (int i = 0; i < EventStore.MAX_EVENTS + 5; i++) {
-            history.ended(grant("order/" + i, LONG, Cause.RELEASED));
+            end(grant("order/" + i, LONG, Cause.RELEASED));
         }
         assertThat(all())
                 .hasSize(1 + EventStore.MAX_EVENTS)
@@ -87,7 +127,7 @@ class HistoryTest {
     void longNamesUseLimitedMemory() {
         String name = "x".repeat(60_000);
         for (int i = 0; i < 5_000; i++) {
-            history.ended(grant(i + name, LONG, Cause.RELEASED));
+            end(grant(i + name, LONG, Cause.RELEASED));
         }
         int characters = all().stream()
                 .mapToInt(event -> event.lock().length() + event.client().length())
@@ -99,7 +139,7 @@ class HistoryTest {
     @Test
     void pagesFollowEachOtherFromTheNewestToTheOldest() {
         for (int i = 0; i < 7; i++) {
-            history.ended(grant("lock " + i, LONG, i % 2 == 0 ? Cause.RELEASED : Cause.LEASE_EXPIRED));
+            end(grant("lock " + i, LONG, i % 2 == 0 ? Cause.RELEASED : Cause.LEASE_EXPIRED));
         }
         List<HistoryEvent> first = history.newest("", 0, 4);
         List<HistoryEvent> second = history.newest("", first.get(3).number(), 4);

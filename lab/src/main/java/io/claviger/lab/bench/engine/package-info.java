@@ -1,4 +1,4 @@
-/** Benchmarks of the engine alone: speed, memory and pauses. */
+/** Benchmarks of the engine alone: speed and memory. */
 @NullMarked
 package io.claviger.lab.bench.engine;
 

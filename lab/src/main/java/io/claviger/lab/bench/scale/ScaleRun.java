@@ -1,0 +1,161 @@
+package io.claviger.lab.bench.scale;
+
+import io.claviger.engine.Bytes;
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.Limits;
+import io.claviger.engine.Origin;
+import io.claviger.engine.OwnerKey;
+import io.claviger.lab.Arguments;
+import io.claviger.lab.LiveHeap;
+import io.claviger.lab.Load;
+import io.claviger.lab.Result;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+
+/** Measures how long a large state delays other clients, its listings, a restart, and the heap of a lock. */
+public final class ScaleRun {
+    private static final String USAGE = "ScaleRun program=FILE folder=DIR port=N [size=100000] [out=FILE]";
+
+    /** Each session needs a connection of its own, so there are fewer sessions than locks. */
+    private static final int LOCKS_PER_SESSION = 10;
+
+    private static final int CONNECTIONS = 50;
+
+    /** The log grows by at most 10 MB a second, until a snapshot replaces it. */
+    private static final int COMMANDS_PER_WRITE = 200;
+
+    private static final int PAUSE_MILLIS = 20;
+
+    private final String program;
+    private final Path folder;
+    private final int port;
+    private final int size;
+    private final SplittableRandom keys = new SplittableRandom(1);
+    private final Result figures = new Result();
+
+    private ScaleRun(Arguments given) {
+        program = given.text("program");
+        folder = Path.of(given.text("folder"));
+        port = (int) given.number("port", 0, 1, 65_535);
+        size = (int) given.number("size", 100_000, 1_000, 1_000_000);
+    }
+
+    /** Runs the measurement. The exit status is 1 if the other client lost its lock, and 2 for wrong options. */
+    public static void main(String[] words) {
+        Load.main("ScaleRun", USAGE, () -> {
+            Arguments given = new Arguments(words);
+            ScaleRun run = new ScaleRun(given);
+            String out = given.text("out", "");
+            given.finish();
+            return () -> run.measure(out);
+        });
+    }
+
+    private boolean measure(String out) throws IOException, InterruptedException {
+        figures.put("size", size);
+        boolean kept = measureLocks();
+        measureRecordsAndSessions();
+        figures.put("lost", kept ? 0 : 1).print(out);
+        return kept;
+    }
+
+    private ScaleServer server(String name) throws IOException {
+        return new ScaleServer(program, Files.createDirectories(folder.resolve(name)), port);
+    }
+
+    private boolean measureLocks() throws IOException, InterruptedException {
+        try (ScaleServer server = server("locks")) {
+            server.awaitGrant();
+            try (Bystander other = new Bystander(server.url());
+                    BulkSession bulk = new BulkSession(port)) {
+                warmUp(other);
+                long emptyBytes = LiveHeap.of(server.pid());
+                put("growth", other.during(() -> bulk.apply(size, this::acquire, Event.Granted.class)));
+                figures.put("heap_bytes_per_lock", (LiveHeap.of(server.pid()) - emptyBytes) / (double) size);
+                figures.put("restart_s", server.restart());
+                bulk.reconnect(2);
+                warmUp(other);
+                put("snapshot", other.during(() -> writeUntilSnapshot(server, bulk)));
+                figures.put("restart_from_snapshot_s", server.restart());
+                bulk.reconnect(3);
+                warmUp(other);
+                put("ls", other.during(() -> server.list(size, "ls")));
+                Command end = new Command.EndSession(Origin.NONE);
+                put("session_end", other.during(() -> bulk.apply(1, i -> end, Event.SessionEnded.class)));
+                return other.hasItsLock();
+            }
+        }
+    }
+
+    private void measureRecordsAndSessions() throws IOException, InterruptedException {
+        try (ScaleServer server = server("records")) {
+            server.awaitGrant();
+            try (Bystander other = new Bystander(server.url());
+                    BulkSession bulk = new BulkSession(port)) {
+                int sessions = size / LOCKS_PER_SESSION;
+                openSessions(sessions);
+                put("sessions", other.during(() -> server.list(sessions, "sessions")));
+                bulk.apply(size, ScaleRun::write, Event.RecordPut.class);
+                put("kv_list", other.during(() -> server.list(size, "kv", "list")));
+            }
+        }
+    }
+
+    /** Makes the log longer, but not the state. */
+    private static void writeUntilSnapshot(ScaleServer server, BulkSession bulk)
+            throws IOException, InterruptedException {
+        Command nothing =
+                new Command.DeleteRecord(Origin.NONE, "x".repeat(Limits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
+        while (!server.hasSnapshot()) {
+            bulk.apply(COMMANDS_PER_WRITE, i -> nothing, Event.Reply.class);
+            Thread.sleep(PAUSE_MILLIS);
+        }
+    }
+
+    /** The first requests load classes, or wait for the client to reconnect. */
+    private static void warmUp(Bystander other) throws IOException, InterruptedException {
+        other.during(() -> Thread.sleep(1_000));
+    }
+
+    private void openSessions(int count) {
+        ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
+        try {
+            Stream.generate(() -> CompletableFuture.runAsync(this::openSession, threads))
+                    .limit(count)
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private void openSession() {
+        try {
+            new BulkSession(port).close();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    private Command acquire(int number) {
+        OwnerKey key = new OwnerKey(keys.nextLong(), keys.nextLong());
+        return new Command.Acquire(Origin.NONE, "job-" + number, key, 1, 1, 0, Command.Waiting.NEVER);
+    }
+
+    private static Command write(int number) {
+        return new Command.PutRecord(Origin.NONE, "key-" + number, Bytes.EMPTY, 0, -1, Optional.empty());
+    }
+
+    private void put(String name, Bystander.Times times) {
+        figures.put(name + "_s", times.seconds()).put(name + "_wait_s", times.longestWaitSeconds());
+    }
+}

@@ -1,0 +1,103 @@
+package io.claviger.lab.bench.scale;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.lang.ProcessBuilder.Redirect;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A durable server in a process of its own, and the commands that ask it. */
+final class ScaleServer implements AutoCloseable {
+    private final String program;
+    private final Path folder;
+    private final int port;
+    private Process process;
+
+    ScaleServer(String program, Path folder, int port) throws IOException {
+        this.program = program;
+        this.folder = folder;
+        this.port = port;
+        process = launch();
+    }
+
+    private Process launch() throws IOException {
+        List<String> words = new ArrayList<>(List.of(program, "serve", "--data-dir", folder + "/data"));
+        words.addAll(List.of("--text-port", "" + port, "--grpc-port", "0", "--http-port", "0", "--ipc-socket", "off"));
+        return new ProcessBuilder(words)
+                .redirectErrorStream(true)
+                .redirectOutput(Redirect.appendTo(folder.resolve("server.log").toFile()))
+                .start();
+    }
+
+    String url() {
+        return "claviger://127.0.0.1:" + port;
+    }
+
+    long pid() {
+        return process.pid();
+    }
+
+    /** Returns when the server has granted a lock. */
+    void awaitGrant() throws IOException, InterruptedException {
+        while (process.isAlive()) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                socket.getOutputStream().write("lock,name:first\n".getBytes(StandardCharsets.UTF_8));
+                String answer = new BufferedReader(
+                                new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
+                        .readLine();
+                if (answer == null || !answer.startsWith("ok")) {
+                    throw new IOException("the first lock was not granted: " + answer);
+                }
+                return;
+            } catch (ConnectException notYet) {
+                Thread.sleep(10);
+            }
+        }
+        throw new IOException("the server has ended, see " + folder.resolve("server.log"));
+    }
+
+    /** Kills the server and starts it again. Returns the seconds from that start to the first grant. */
+    double restart() throws IOException, InterruptedException {
+        close();
+        long begin = System.nanoTime();
+        process = launch();
+        awaitGrant();
+        return (System.nanoTime() - begin) / 1e9;
+    }
+
+    boolean hasSnapshot() throws IOException {
+        try (Stream<Path> files = Files.list(folder.resolve("data/snapshot"))) {
+            return files.anyMatch(file -> file.getFileName().toString().matches("[0-9]+"));
+        }
+    }
+
+    /** Runs a command that lists something, and checks that it prints at least this many lines. */
+    void list(int lines, String... command) throws IOException, InterruptedException {
+        List<String> words = new ArrayList<>(List.of(program));
+        words.addAll(List.of(command));
+        words.addAll(List.of("--url", url()));
+        ProcessBuilder builder = new ProcessBuilder(words).redirectError(Redirect.INHERIT);
+        builder.environment().remove("CLAVIGER_JAVA_OPTS");
+        Process listing = builder.start();
+        long printed;
+        try (BufferedReader output = listing.inputReader()) {
+            printed = output.lines().count();
+        }
+        if (listing.waitFor() != 0 || printed < lines) {
+            throw new IOException(words + " ended with " + listing.exitValue() + " after " + printed + " lines");
+        }
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}
