@@ -2,6 +2,7 @@ package io.claviger.engine;
 
 import java.util.Arrays;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +84,19 @@ abstract class DenseTable<E> {
             resize(elements.length / 2);
         }
         return true;
+    }
+
+    /** Removes the elements that match. This reads the whole table, but is much faster for each element than {@link #remove}. */
+    final void removeIf(Predicate<? super E> matches) {
+        int kept = 0;
+        for (int position = 1; position <= size; position++) {
+            if (!matches.test(at(position))) {
+                elements[++kept] = elements[position];
+            }
+        }
+        Arrays.fill(elements, kept + 1, size + 1, null);
+        size = kept;
+        resize(Math.max(INITIAL_LENGTH, 2 * Integer.highestOneBit(size)));
     }
 
     /**

@@ -2,10 +2,10 @@ package io.claviger.engine;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -25,7 +25,7 @@ public final class LockCopy {
     private final MachineState state;
     private final boolean contended;
     private final List<Part> parts = new ArrayList<>();
-    private final Set<Long> waitingSessions = new HashSet<>();
+    private final Set<Long> waitingSessions = new TreeSet<>();
     private List<LockState> locks;
     private int next;
 

@@ -1,6 +1,7 @@
 package io.claviger.engine;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -8,6 +9,11 @@ import java.util.TreeMap;
 final class MachineState {
     private static final int CLAIM_BYTES = 160;
     private static final int LOCK_BYTES = 120;
+
+    /** If a command ends more than some claims and an eighth of all, reading the whole tables is faster than searching them. */
+    private static final int FEW_CLAIMS = 16;
+
+    private static final int PART_FOR_SWEEP = 8;
 
     final KeyedHash hash;
     final Tables.ByName locks;
@@ -240,8 +246,8 @@ final class MachineState {
         claim.lock.replaceHolder(claim, parked);
         deadlines.disarm(claim);
         deadlines.arm(parked);
-        claim.number = 0;
         forget(claim);
+        require(claims.remove(claim));
     }
 
     /** Creates a claim that will take over a grant, with the rest of its minimum time. */
@@ -274,25 +280,55 @@ final class MachineState {
         deadlines.arm(claim);
     }
 
-    /** Removes a claim from all data structures. The caller must then grant the free permits to the waiters. */
+    /** Removes a claim from all data structures. Its name must stay in use, with no waiter that fits. */
     void end(Claim claim) {
+        free(claim);
+        require(claims.remove(claim));
+    }
+
+    /** Ends a claim, but leaves its key and its name to {@link #discard}. Before that, the caller grants the free permits. */
+    void free(Claim claim) {
         if (claim.holds()) {
             claim.lock.removeHolder(claim);
             deadlines.disarm(claim);
         } else {
             dequeue(claim);
         }
-        claim.number = 0;
         forget(claim);
     }
 
     private void forget(Claim claim) {
+        claim.number = 0;
         count(claim, -1);
         if (claim.hasActor()) {
             actors.remove(claim);
         }
-        require(claims.remove(claim));
         claim.session.remove(claim);
+    }
+
+    /** Removes the keys of freed claims, and those of their names that have no holders and no waiters (L8). */
+    void discard(List<Claim> freed) {
+        if (freed.size() > FEW_CLAIMS + claims.size() / PART_FOR_SWEEP) {
+            claims.removeIf(claim -> claim.number == 0);
+            locks.forEach(lock -> {
+                if (lock.isIdle()) {
+                    forget(lock);
+                }
+            });
+            locks.removeIf(LockState::isIdle);
+            return;
+        }
+        for (Claim claim : freed) {
+            require(claims.remove(claim));
+            if (claim.lock.isIdle() && locks.remove(claim.lock)) {
+                forget(claim.lock);
+            }
+        }
+    }
+
+    private void forget(LockState lock) {
+        sortedLocks.removed(lock);
+        bytes -= lockBytes(lock.name);
     }
 
     private static void require(boolean removed) {
@@ -313,13 +349,5 @@ final class MachineState {
     void remove(RecordState record) {
         deadlines.disarm(record);
         records.remove(record);
-    }
-
-    /** Removes a name that has no holders and no waiters (L8), unless that has happened. */
-    void forgetIfIdle(LockState lock) {
-        if (lock.isIdle() && locks.remove(lock)) {
-            sortedLocks.removed(lock);
-            bytes -= lockBytes(lock.name);
-        }
     }
 }

@@ -28,7 +28,10 @@ final class Step {
     private final MachineState state;
     private final long index;
     private final List<Event> notices = new ArrayList<>(0);
-    private final List<LockState> touched = new ArrayList<>(0);
+
+    /** The claims that have ended, while their permits have not gone to the waiters yet. */
+    private final List<Claim> freed = new ArrayList<>(0);
+
     private int expired;
 
     /** The reason why grants end at this point of the step, for the observer. */
@@ -45,11 +48,10 @@ final class Step {
             // Expiry comes first, so that a late renewal cannot revive a lease, and a new request can get its permits.
             expireDue();
             cause = EndedGrant.Cause.RELEASED;
-            touched.forEach(this::grantFromHead);
-            touched.clear();
+            passOnPermits();
         }
         Reply reply = command.applyTo(this);
-        touched.forEach(this::grantFromHead);
+        passOnPermits();
         if (notices.isEmpty()) {
             return List.of(reply);
         }
@@ -524,8 +526,8 @@ final class Step {
     private void free(Claim claim) {
         SessionState session = claim.session;
         observeEnd(claim);
-        touched.add(claim.lock);
-        state.end(claim);
+        state.free(claim);
+        freed.add(claim);
         endIfLeftEmpty(session);
     }
 
@@ -548,6 +550,14 @@ final class Step {
         }
     }
 
+    private void passOnPermits() {
+        if (!freed.isEmpty()) {
+            freed.forEach(claim -> grantFromHead(claim.lock));
+            state.discard(freed);
+            freed.clear();
+        }
+    }
+
     private void grantFromHead(LockState lock) {
         while (lock.queue != null && lock.fits(lock.queue.head.permits)) {
             Claim head = lock.queue.head;
@@ -555,7 +565,6 @@ final class Step {
             state.grant(head);
             notices.add(Answers.granted(head));
         }
-        state.forgetIfIdle(lock);
     }
 
     private static List<Claim> holders(LockState lock) {

@@ -328,4 +328,27 @@ class LeasesAndSessionsTest {
     private Event.Reply leased(long session, String name, long key) {
         return bench.acquire(session, name, key, 1, 1, LEASE, Waiting.QUEUE);
     }
+
+    @Test
+    void L3_L8_theEndOfALargeSessionServesItsWaitersAndLeavesTheOthersAlone() {
+        Bench many = new Bench();
+        many.connect(1);
+        many.connect(2);
+        for (int i = 1; i <= 100; i++) {
+            many.acquire(1, "n" + i, i);
+        }
+        many.acquire(1, "n1", 101);
+        many.acquire(2, "n70", 102);
+        many.acquire(2, "n7", 103);
+        many.acquire(2, "own", 104);
+
+        many.apply(new Command.EndSession(Origin.unnumbered(1)));
+        assertThat(many.notices())
+                .extracting(granted -> ((Event.Granted) granted).name())
+                .containsExactly("n7", "n70");
+        assertThat(many.machine().locks("", "", 10, 0))
+                .extracting(LockView::name)
+                .containsExactly("n7", "n70", "own");
+        assertThat(many.acquire(2, "n1", 1)).isInstanceOf(Event.Granted.class);
+    }
 }

@@ -46,6 +46,10 @@ class StructuresTest {
                 assertThat(table.remove(elements.remove(random.nextInt(elements.size()))))
                         .isTrue();
             }
+            if (i % 700 == 0) {
+                table.removeIf(element -> element % 7 < 3);
+                elements.removeIf(element -> element % 7 < 3);
+            }
             if (i % 50 == 0) {
                 assertThat(contents(table)).isEqualTo(new HashSet<>(elements));
             }
