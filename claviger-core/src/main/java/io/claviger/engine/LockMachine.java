@@ -21,8 +21,7 @@ import java.util.function.Consumer;
  *
  * <p><b>Cost.</b> Every command takes O(1) time, plus one heap operation if it starts a lease, plus O(1) for each claim
  * that it ends or grants. A held lock takes about 190 bytes with its name. A lease and a minimum time take 16 more
- * bytes each. In a large machine, two kinds of commands can take long: those that double the size of a table, and those
- * that end a session with very many locks.
+ * bytes each. In a large machine, only a command that ends or grants very many claims takes long.
  *
  * <p>Not thread-safe: the caller applies one command at a time. Example:
  *
@@ -90,7 +89,9 @@ public final class LockMachine {
     public List<Event> apply(long index, long nowNanos, Command command) {
         Objects.requireNonNull(command, "command");
         state.advance(index, nowNanos);
-        return new Step(state, index).run(command);
+        List<Event> events = new Step(state, index).run(command);
+        state.observer.applied();
+        return events;
     }
 
     /** Sets the observer of this engine. It replaces an earlier one. */
@@ -161,9 +162,14 @@ public final class LockMachine {
         return Optional.ofNullable(retry.reply(state));
     }
 
-    /** Returns whether the memory for clients, or the share of an address, is used up. Takes O(addresses) time. */
+    /** Returns whether the memory for clients is used up, even for a new address. */
     public boolean isMemoryFull() {
         return new MemoryAdmission(state).isFull();
+    }
+
+    /** Returns whether some address has used up its share of the memory. Takes O(addresses) time. */
+    public boolean isShareFull() {
+        return new MemoryAdmission(state).isShareFull();
     }
 
     /** Returns whether the records have reached one of their limits. */
@@ -276,6 +282,15 @@ public final class LockMachine {
         return new Queries(state).summaries(contended);
     }
 
+    /**
+     * Starts a copy of the same facts that is made in short steps. The start only copies a reference to each name.
+     *
+     * @param contended whether to copy only names with waiters
+     */
+    public LockCopy startCopy(boolean contended) {
+        return new LockCopy(state, contended);
+    }
+
     /** Returns what a session holds and waits for, the oldest request first, up to a limit. */
     public List<SessionClaim> claims(long session, int limit) {
         return new Queries(state).claims(session, limit);
@@ -291,8 +306,8 @@ public final class LockMachine {
     }
 
     /**
-     * Returns a page of the names in use, in the order of their UTF-16 code units. Takes O(names) time and O(page)
-     * memory.
+     * Returns a page of the names in use, in the order of their UTF-16 code units. A page can take O(names) time, and
+     * all pages of a listing together take O(names log names).
      *
      * @param prefix the start of the names; empty for all names
      * @param after the last name of the previous page; empty for the first page
@@ -306,6 +321,15 @@ public final class LockMachine {
     /** Returns the live sessions, in the order of their ids. */
     public List<SessionView> sessions() {
         return new Queries(state).sessions();
+    }
+
+    /**
+     * Returns a page of the live sessions, in the order of their ids as unsigned numbers. It costs as much as a page of names.
+     *
+     * @param after the last id of the previous page; 0 for the first page
+     */
+    public List<SessionView> sessions(long after, int limit) {
+        return new Queries(state).sessions(after, limit);
     }
 
     /** Returns the position of a waiter in its queue, 1 for the next to be granted; empty if the key does not wait. */
@@ -365,7 +389,16 @@ public final class LockMachine {
 
     /** Creates an engine that continues from the snapshot between the position and the limit of a buffer. */
     public static LockMachine restore(ByteBuffer snapshot, long hashSeed) {
-        return new LockMachine(SnapshotReader.read(snapshot, hashSeed));
+        return restore(snapshot, hashSeed, () -> {});
+    }
+
+    /**
+     * Creates an engine like the other method.
+     *
+     * @param progress runs before each session, claim and record. It may throw to abandon the engine
+     */
+    public static LockMachine restore(ByteBuffer snapshot, long hashSeed, Runnable progress) {
+        return new LockMachine(SnapshotReader.read(snapshot, hashSeed, progress));
     }
 
     /**

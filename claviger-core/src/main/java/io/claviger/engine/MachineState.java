@@ -1,6 +1,7 @@
 package io.claviger.engine;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -9,10 +10,17 @@ final class MachineState {
     private static final int CLAIM_BYTES = 160;
     private static final int LOCK_BYTES = 120;
 
+    /** If a command ends more than some claims and an eighth of all, reading the whole tables is faster than searching them. */
+    private static final int FEW_CLAIMS = 16;
+
+    private static final int PART_FOR_SWEEP = 8;
+
     final KeyedHash hash;
     final Tables.ByName locks;
     final Tables.ByKey claims;
     final Tables.ById sessions;
+    final SortedWindows<String, LockState> sortedLocks;
+    final SortedWindows<Long, SessionState> sortedSessions;
     final DeadlineHeap deadlines = new DeadlineHeap();
     final Actors actors = new Actors();
     final Records records = new Records();
@@ -67,6 +75,8 @@ final class MachineState {
         this.locks = new Tables.ByName(hash);
         this.claims = new Tables.ByKey(hash);
         this.sessions = new Tables.ById(hash);
+        this.sortedLocks = new SortedWindows<>(locks, lock -> lock.name, String::compareTo);
+        this.sortedSessions = new SortedWindows<>(sessions, session -> session.id, Long::compareUnsigned);
         this.lastIndex = start;
         this.lastToken = start;
     }
@@ -145,6 +155,7 @@ final class MachineState {
 
     void add(SessionState session) {
         sessions.add(session);
+        sortedSessions.added(session);
         deadlines.arm(session);
         if (session.share.sessions++ == 0) {
             shares.put(session.share.address, session.share);
@@ -155,7 +166,8 @@ final class MachineState {
 
     void remove(SessionState session) {
         deadlines.disarm(session);
-        sessions.remove(session);
+        require(sessions.remove(session));
+        sortedSessions.removed(session);
         count(session, -session.bytes());
         countReplies(session, 0);
         if (--session.share.sessions == 0) {
@@ -184,8 +196,9 @@ final class MachineState {
     }
 
     LockState addLock(String name, int capacity) {
-        LockState lock = new LockState(name, capacity);
+        LockState lock = LockState.of(name, capacity);
         locks.add(lock);
+        sortedLocks.added(lock);
         bytes += lockBytes(name);
         return lock;
     }
@@ -240,8 +253,8 @@ final class MachineState {
         claim.lock.replaceHolder(claim, parked);
         deadlines.disarm(claim);
         deadlines.arm(parked);
-        claim.number = 0;
         forget(claim);
+        require(claims.remove(claim));
     }
 
     /** Creates a claim that will take over a grant, with the rest of its minimum time. */
@@ -274,25 +287,61 @@ final class MachineState {
         deadlines.arm(claim);
     }
 
-    /** Removes a claim from all data structures. The caller must then grant the free permits to the waiters. */
+    /** Removes a claim from all data structures. Its name must stay in use, with no waiter that fits. */
     void end(Claim claim) {
+        free(claim);
+        require(claims.remove(claim));
+    }
+
+    /** Ends a claim, but leaves its key and its name to {@link #discard}. Before that, the caller grants the free permits. */
+    void free(Claim claim) {
         if (claim.holds()) {
             claim.lock.removeHolder(claim);
             deadlines.disarm(claim);
         } else {
             dequeue(claim);
         }
-        claim.number = 0;
         forget(claim);
     }
 
     private void forget(Claim claim) {
+        claim.number = 0;
         count(claim, -1);
         if (claim.hasActor()) {
             actors.remove(claim);
         }
-        claims.remove(claim);
         claim.session.remove(claim);
+    }
+
+    /** Removes the keys of freed claims, and those of their names that have no holders and no waiters (L8). */
+    void discard(List<Claim> freed) {
+        if (freed.size() > FEW_CLAIMS + claims.size() / PART_FOR_SWEEP) {
+            claims.removeIf(claim -> claim.number == 0);
+            locks.forEach(lock -> {
+                if (lock.isIdle()) {
+                    forget(lock);
+                }
+            });
+            locks.removeIf(LockState::isIdle);
+            return;
+        }
+        for (Claim claim : freed) {
+            require(claims.remove(claim));
+            if (claim.lock.isIdle() && locks.remove(claim.lock)) {
+                forget(claim.lock);
+            }
+        }
+    }
+
+    private void forget(LockState lock) {
+        sortedLocks.removed(lock);
+        bytes -= lockBytes(lock.name);
+    }
+
+    private static void require(boolean removed) {
+        if (!removed) {
+            throw new IllegalStateException("the element is not in its table");
+        }
     }
 
     /** Stores a record, and replaces any record with the same key. */
@@ -307,14 +356,5 @@ final class MachineState {
     void remove(RecordState record) {
         deadlines.disarm(record);
         records.remove(record);
-    }
-
-    /** Removes a name that has no holders and no waiters (L8). */
-    void forgetIfIdle(LockState lock) {
-        if (lock.isIdle() && lock.used != LockState.FORGOTTEN) {
-            locks.remove(lock);
-            bytes -= lockBytes(lock.name);
-            lock.used = LockState.FORGOTTEN;
-        }
     }
 }

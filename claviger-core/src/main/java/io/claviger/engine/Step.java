@@ -28,7 +28,10 @@ final class Step {
     private final MachineState state;
     private final long index;
     private final List<Event> notices = new ArrayList<>(0);
-    private final List<LockState> touched = new ArrayList<>(0);
+
+    /** The claims that have ended, while their permits have not gone to the waiters yet. */
+    private final List<Claim> freed = new ArrayList<>(0);
+
     private int expired;
 
     /** The reason why grants end at this point of the step, for the observer. */
@@ -49,11 +52,10 @@ final class Step {
             // Expiry comes first, so that a late renewal cannot revive a lease, and a new request can get its permits.
             expireDue();
             cause = EndedGrant.Cause.RELEASED;
-            touched.forEach(this::grantFromHead);
-            touched.clear();
+            passOnPermits();
         }
         Reply reply = command.applyTo(this);
-        touched.forEach(this::grantFromHead);
+        passOnPermits();
         if (notices.isEmpty()) {
             return List.of(reply);
         }
@@ -415,7 +417,7 @@ final class Step {
         }
         if (lock == null) {
             lock = state.addLock(command.name(), command.capacity());
-        } else if (lock.capacity != command.capacity()) {
+        } else if (lock.capacity() != command.capacity()) {
             return Answers.rejected(session.id, Rejection.CAPACITY_MISMATCH);
         }
         return grantOrQueue(session, lock, command);
@@ -466,7 +468,7 @@ final class Step {
     static boolean isSameRequest(Claim claim, SessionState session, Acquire command) {
         return claim.session == session
                 && claim.lock.name.equals(command.name())
-                && claim.lock.capacity == command.capacity()
+                && claim.lock.capacity() == command.capacity()
                 && claim.permits == command.permits();
     }
 
@@ -528,8 +530,8 @@ final class Step {
     private void free(Claim claim) {
         SessionState session = claim.session;
         observeEnd(claim);
-        touched.add(claim.lock);
-        state.end(claim);
+        state.free(claim);
+        freed.add(claim);
         endIfLeftEmpty(session);
     }
 
@@ -552,6 +554,14 @@ final class Step {
         }
     }
 
+    private void passOnPermits() {
+        if (!freed.isEmpty()) {
+            freed.forEach(claim -> grantFromHead(claim.lock));
+            state.discard(freed);
+            freed.clear();
+        }
+    }
+
     private void grantFromHead(LockState lock) {
         while (lock.queue != null && lock.fits(lock.queue.head.permits)) {
             Claim head = lock.queue.head;
@@ -559,7 +569,6 @@ final class Step {
             state.grant(head);
             notices.add(Answers.granted(head));
         }
-        state.forgetIfIdle(lock);
     }
 
     private static List<Claim> holders(LockState lock) {

@@ -156,7 +156,7 @@ final class NodeSnapshots {
         if (!storage.content().await(last, OWN_DISK)) {
             throw new IOException("entry " + last.getIndex() + " is not on the disk yet");
         }
-        StateCopy copy = new StateCopy();
+        StateCopy copy = StateCopy.givingWay();
         long index = 0;
         try (SnapshotReader previous = files.open()) {
             if (previous != null) {

@@ -56,7 +56,7 @@ public final class Recovery {
             log.start(state);
             log.upgradeFormat();
             ReplicatedSequencer started = lead(executor, log, state, keptLease, observer);
-            var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, StateCopy::new);
+            var unused = SnapshotTask.start(log, SNAPSHOT_LOG_BYTES, StateCopy::givingWay);
             return started;
         } catch (IOException | RuntimeException | Error failed) {
             log.close();
