@@ -13,6 +13,7 @@ import io.claviger.kv.Value;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmException;
 import io.claviger.ldlm.LdlmLock;
+import io.claviger.ldlm.LdlmOptions;
 import io.claviger.testkit.HistoryChecker;
 import io.claviger.testkit.HistoryChecker.Grant;
 import java.io.BufferedReader;
@@ -49,6 +50,15 @@ final class CrashLoad {
     private static final int RECORDS = 3;
     private static final int MAX_HOLD_MILLIS = 10;
     private static final int PAUSE_MILLIS = 5;
+
+    /** Faster retries would take the processor from a server that starts. */
+    private static final int RETRY_MILLIS = 100;
+
+    private static final int CONTENDER_PAUSE_MILLIS = 100;
+
+    /** The lease of text and LDLM clients. It is short, because their grants outlast a failover by this time (S17). */
+    private static final int SHORT_LEASE_SECONDS = 1;
+
     private static final int CONNECT_MILLIS = 5_000;
     private static final String COUNTER = "counter";
     private static final Pattern TEXT_GRANT = Pattern.compile("ok,token:(\\d+),key:.*");
@@ -71,6 +81,8 @@ final class CrashLoad {
     private final AtomicLong writes = new AtomicLong();
     private final AtomicLong counted = new AtomicLong();
     private final AtomicLong perhapsCounted = new AtomicLong();
+    private final Queue<BoundLocks> bound = new ConcurrentLinkedQueue<>();
+    private volatile int round;
     private volatile boolean stopping;
 
     /** Connects to a running server and starts the workers. */
@@ -84,6 +96,7 @@ final class CrashLoad {
             start("text client " + i, seed, this::lockWithText);
             start("LDLM client " + i, seed, this::lockWithLdlm);
         }
+        start("contender", seed, this::contend);
     }
 
     private void start(String name, long seed, Cycle cycle) {
@@ -102,18 +115,19 @@ final class CrashLoad {
                 cycles.incrementAndGet();
             } catch (IOException | ClavigerException | LdlmException unavailable) {
                 // The server is down, or its disk is full. Contradictions are recorded where they are found.
+                pause(random, RETRY_MILLIS);
             } catch (InterruptedException interrupted) {
                 return;
             } catch (RuntimeException unexpected) {
                 violation("the " + name + " failed with " + unexpected);
             }
-            pause(random);
+            pause(random, PAUSE_MILLIS);
         }
     }
 
-    private static void pause(Random random) {
+    private static void pause(Random random, int maxMillis) {
         try {
-            Thread.sleep(random.nextInt(PAUSE_MILLIS));
+            Thread.sleep(random.nextInt(maxMillis));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -127,7 +141,7 @@ final class CrashLoad {
         DistributedLock lock =
                 mutex ? client.lock(mutex(random), options) : client.semaphore("semaphore", SEMAPHORE_PERMITS, options);
         long asked = System.nanoTime();
-        Optional<Lease> lease = random.nextInt(4) > 0 ? lock.acquire(Duration.ofSeconds(2)) : lock.tryAcquire();
+        Optional<Lease> lease = random.nextInt(4) > 0 ? lock.acquire(Duration.ofMillis(500)) : lock.tryAcquire();
         if (lease.isEmpty()) {
             return;
         }
@@ -155,8 +169,9 @@ final class CrashLoad {
             BufferedReader answers =
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
             String name = mutex(random);
+            String lease = name.startsWith(BoundLocks.PREFIX) ? "" : ",lease:" + SHORT_LEASE_SECONDS;
             long asked = System.nanoTime();
-            Matcher grant = TEXT_GRANT.matcher(ask(socket, answers, "lock,name:" + name + ",wait:2,info:1"));
+            Matcher grant = TEXT_GRANT.matcher(ask(socket, answers, "lock,name:" + name + lease + ",wait:0.5,info:1"));
             if (!grant.matches()) {
                 return;
             }
@@ -185,8 +200,12 @@ final class CrashLoad {
     }
 
     private void lockWithLdlm(Random random) throws InterruptedException {
+        String name = mutex(random);
+        LdlmOptions options = name.startsWith(BoundLocks.PREFIX)
+                ? LdlmOptions.DEFAULT
+                : LdlmOptions.DEFAULT.withLockTimeout(Duration.ofSeconds(SHORT_LEASE_SECONDS));
         long asked = System.nanoTime();
-        LdlmLock lock = ldlm.tryLock(mutex(random));
+        LdlmLock lock = ldlm.tryLock(name, options);
         if (!lock.isLocked()) {
             return;
         }
@@ -203,6 +222,11 @@ final class CrashLoad {
         } finally {
             add(new Grant(lock.name(), 1, 1, token, asked, granted, granted, end));
         }
+    }
+
+    private void contend(Random random) throws InterruptedException {
+        bound.forEach(locks -> locks.contend(client, this::violation));
+        Thread.sleep(random.nextInt(2 * CONTENDER_PAUSE_MILLIS));
     }
 
     private void useRecords(Random random) {
@@ -262,8 +286,23 @@ final class CrashLoad {
         newestVersions.merge(key, version, Math::max);
     }
 
-    private static String mutex(Random random) {
-        return "mutex-" + random.nextInt(MUTEXES);
+    /** One name is for grants without a lease. It changes with each round, because a failover blocks it for long (S18). */
+    private String mutex(Random random) {
+        int number = random.nextInt(MUTEXES + 1);
+        return number == MUTEXES ? BoundLocks.PREFIX + round : "mutex-" + number;
+    }
+
+    /** Begins a round, and gives up the locks of earlier rounds that have been checked for long enough. */
+    void begin(int number) throws IOException {
+        round = number;
+        while (!bound.isEmpty() && bound.element().isOld()) {
+            bound.remove().close();
+        }
+    }
+
+    /** Lets a client ask for these locks until {@link #begin} or {@link #stop} gives them up. */
+    void contendFor(BoundLocks locks) {
+        bound.add(locks);
     }
 
     // ------------------------------------------------------------------------------------------ results
@@ -298,6 +337,11 @@ final class CrashLoad {
         return writes.get();
     }
 
+    /** Returns whether a client has seen a violation. Unlike {@link #violations}, this does not search the history. */
+    boolean hasSeenViolation() {
+        return !violations.isEmpty();
+    }
+
     /** Returns all violations so far. */
     List<String> violations() {
         List<String> all = new ArrayList<>(violations);
@@ -328,7 +372,7 @@ final class CrashLoad {
     }
 
     /** Ends the workers, checks the counter and closes the clients. */
-    void stop() throws InterruptedException {
+    void stop() throws IOException, InterruptedException {
         stopping = true;
         for (Worker worker : workers) {
             worker.thread().join(TimeUnit.SECONDS.toMillis(CrashRun.LIMIT_SECONDS));
@@ -339,6 +383,9 @@ final class CrashLoad {
                 .orElse(0L);
         if (value < counted.get() || value > most) {
             violation("K4: the counter is " + value + " after " + counted + " to " + most + " additions");
+        }
+        for (BoundLocks locks : bound) {
+            locks.close();
         }
         client.close();
         ldlm.close();

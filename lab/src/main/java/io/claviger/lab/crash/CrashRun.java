@@ -11,6 +11,7 @@ import io.claviger.kv.Value;
 import io.claviger.lab.Arguments;
 import io.claviger.lab.HolderOptions;
 import io.claviger.lab.Load;
+import io.claviger.ldlm.LdlmException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -28,15 +29,21 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Disturbs a durable server while clients use it, and checks that it keeps the rules of {@code docs/SPEC.md}. */
 public final class CrashRun {
-    /** The limit for a new grant of a free lock after a disturbance. The session of a dead client ends within 15 s. */
+    /** The limit for a new grant of a free lock after a disturbance. A lease of a dead client ends within 15 s. */
     static final long LIMIT_SECONDS = 20;
 
+    /** The same for a lock that a failover keeps for its former holder (S18). */
+    private static final long KEPT_LIMIT_SECONDS = LIMIT_SECONDS + BoundLocks.KEPT.toSeconds();
+
+    private static final int MAX_ATTEMPTS = 3;
+
     private static final String USAGE = "CrashRun program=FILE folder=DIR ports=N,N"
-            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [disk=DIR] [faketime=FILE] [network=0] (1 = its own)";
+            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [disk=DIR] [faketime=FILE] [network=0] (1 = its own) [release=FILE]";
 
     /** A lease of 15 s survives a pause of this length. The client renews it every 5 s, and its validity ends 0.3 s early. */
     private static final long HARMLESS_MILLIS = 9_000;
@@ -52,6 +59,22 @@ public final class CrashRun {
     /** Maximum number of violations to print, because all clients may report the same defect again and again. */
     private static final int MAX_SHOWN = 20;
 
+    /** A cluster is replaced by one of the former release in the rounds 5, 30, 55 and so on, and is then upgraded. */
+    private static final int UPGRADE_EVERY = 25;
+
+    private static final int FIRST_UPGRADE = 5;
+
+    /** The leader is frozen for over 20 s in the rounds 3, 53, 103 and so on. */
+    private static final int LONG_FREEZE_EVERY = 50;
+
+    private static final int FIRST_LONG_FREEZE = 3;
+
+    /** So many writes make the former release store a snapshot. */
+    private static final int SNAPSHOT_WRITES = 24;
+
+    /** The history is searched after this many rounds. */
+    private static final int SEARCH_EVERY = 5;
+
     private enum Accident {
         KILL,
         KILL_AND_WAIT,
@@ -63,7 +86,9 @@ public final class CrashRun {
         SLOW_DISK,
         NEW_DISK,
         CUT,
-        CLOCK
+        CLOCK,
+        LONG_FREEZE,
+        UPGRADE
     }
 
     private final CrashServer server;
@@ -71,10 +96,21 @@ public final class CrashRun {
     private final long minutes;
     private final long seed;
     private final Random random;
-    private final Set<Accident> possible = EnumSet.allOf(Accident.class);
+    private final Optional<Path> release;
 
-    private CrashRun(CrashServer server, long rounds, long minutes, long seed) {
+    /** The accidents that the seed chooses from. The others take long, and have fixed rounds. */
+    private final Set<Accident> possible = EnumSet.range(Accident.KILL, Accident.CLOCK);
+
+    /** When the present outage began, and the longest one of this round. */
+    private long outageBeganNanos;
+
+    private long outageMillis;
+    private long grants;
+    private long writes;
+
+    private CrashRun(CrashServer server, Optional<Path> release, long rounds, long minutes, long seed) {
         this.server = server;
+        this.release = release;
         this.rounds = rounds;
         this.minutes = minutes;
         this.seed = seed;
@@ -96,6 +132,7 @@ public final class CrashRun {
                     given.number("network", 0, 0, 1) == 1);
             CrashRun test = new CrashRun(
                     server,
+                    path(given.text("release", "")),
                     given.number("rounds", 0, 0, 1_000_000),
                     given.number("minutes", 0, 0, 100_000),
                     given.number("seed", System.nanoTime() % 1_000_000, 0, Long.MAX_VALUE));
@@ -114,43 +151,84 @@ public final class CrashRun {
         if (server.isCluster()) {
             possible.remove(Accident.FULL_DISK);
             skip(Accident.CUT, server.hasNetwork(), "the firewall cannot be changed (this needs root and iptables)");
+            skip(Accident.UPGRADE, release.isPresent(), "the release d9fb36b6 cannot be built");
         } else {
             skip(Accident.FULL_DISK, server.hasSmallDisk(), "no small file system could be mounted (this needs root)");
             possible.removeAll(EnumSet.of(Accident.KILL_ALL, Accident.NEW_DISK, Accident.CUT));
         }
+        server.preferShortStarts();
         server.start();
         awaitGrant("start");
         CrashLoad load = new CrashLoad(server, seed);
-        int done = repeat(load);
-        // After a violation, the remaining locks are not checked, and the data directory stays as it is.
-        if (load.violations().isEmpty()) {
-            load.stop();
-            checkNothingIsLeft(load);
-        }
-        List<String> violations = load.violations();
-        violations.stream().limit(MAX_SHOWN).forEach(violation -> System.out.println("VIOLATION " + violation));
-        System.out.println(done + " rounds, " + load.grants() + " grants, " + load.writes() + " writes, "
-                + violations.size() + " violations");
-        System.out.println("seed " + seed + "; repeat with: lab/crash run --rounds " + done + " --seed " + seed);
-        return violations.isEmpty();
-    }
-
-    /** Runs rounds until the limit or the first violation. Returns the number of rounds. */
-    private int repeat(CrashLoad load) throws InterruptedException {
-        long end = minutes == 0 ? Long.MAX_VALUE : TimeUnit.MINUTES.toNanos(minutes);
         long began = System.nanoTime();
         int done = 0;
-        while ((rounds == 0 || done < rounds)
-                && System.nanoTime() - began < end
-                && load.violations().isEmpty()) {
+        while (goesOn(done, began) && !isBroken(load, done)) {
             done++;
             try {
-                round(load, done);
-            } catch (IOException | ExecutionException | TimeoutException | ClavigerException failed) {
+                Accident accident = accident(done);
+                if (accident == Accident.UPGRADE) {
+                    finish(load, name -> !name.startsWith(BoundLocks.PREFIX));
+                    if (!load.violations().isEmpty()) {
+                        break;
+                    }
+                    load = beginWithRelease(load, done);
+                }
+                round(load, accident, done);
+            } catch (IOException | ExecutionException | TimeoutException | ClavigerException | LdlmException failed) {
                 load.violation("round " + done + " ended early: " + failed);
             }
         }
-        return done;
+        // After a violation, the remaining locks are not checked, and the data directory stays as it is.
+        if (load.violations().isEmpty()) {
+            finish(load, name -> true);
+        }
+        List<String> violations = load.violations();
+        violations.stream().limit(MAX_SHOWN).forEach(violation -> System.out.println("VIOLATION " + violation));
+        System.out.println(done + " rounds, " + (grants + load.grants()) + " grants, " + (writes + load.writes())
+                + " writes, " + violations.size() + " violations");
+        System.out.println("seed " + seed + "; repeat with: lab/crash run --rounds " + done + " --seed " + seed
+                + (server.isCluster() ? " --nodes " + server.names().size() : ""));
+        return violations.isEmpty();
+    }
+
+    private boolean goesOn(int done, long beganNanos) {
+        return (rounds == 0 || done < rounds)
+                && (minutes == 0 || System.nanoTime() - beganNanos < TimeUnit.MINUTES.toNanos(minutes));
+    }
+
+    private static boolean isBroken(CrashLoad load, int done) {
+        return load.hasSeenViolation()
+                || (done % SEARCH_EVERY == 0 && !load.violations().isEmpty());
+    }
+
+    private Accident accident(int round) {
+        if (server.isCluster() && release.isPresent() && round % UPGRADE_EVERY == FIRST_UPGRADE) {
+            return Accident.UPGRADE;
+        }
+        if (server.isCluster() && round % LONG_FREEZE_EVERY == FIRST_LONG_FREEZE) {
+            return Accident.LONG_FREEZE;
+        }
+        List<Accident> choice = List.copyOf(possible);
+        return choice.get(random.nextInt(choice.size()));
+    }
+
+    /** Replaces the cluster by a new one of the former release, with or without snapshots. Returns its load. */
+    private CrashLoad beginWithRelease(CrashLoad finished, int round) throws IOException, InterruptedException {
+        server.beginAgainWith(release.orElseThrow());
+        server.awaitLeader(true, 2 * LIMIT_SECONDS);
+        if (random.nextBoolean()) {
+            try (LockClient client = LockClient.connect(server.uri())) {
+                for (int i = 0; i < SNAPSHOT_WRITES; i++) {
+                    client.keyValues().put("flood", Value.bytes(new byte[FLOOD_BYTES]));
+                }
+            }
+        }
+        CrashLoad load = new CrashLoad(server, seed + round);
+        grants += finished.grants();
+        writes += finished.writes();
+        // The load must have written something, and the nodes look for a due snapshot once a second.
+        Thread.sleep(1_500);
+        return load;
     }
 
     private static boolean canTrace() throws InterruptedException {
@@ -174,8 +252,13 @@ public final class CrashRun {
 
     // ------------------------------------------------------------------------------------------ a round
 
-    private void round(CrashLoad load, int number)
+    private void round(CrashLoad load, Accident accident, int number)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
+        load.begin(number);
+        // The former release does not keep such locks over a failover.
+        Optional<BoundLocks> bound =
+                accident == Accident.UPGRADE ? Optional.empty() : Optional.of(acquireAtLeader(number));
+        bound.ifPresent(load::contendFor);
         try (LockClient client = LockClient.connect(server.uri())) {
             KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
             KeptLock awaited = new KeptLock(load, client, "awaited-" + number, CrashLoad.LEASE);
@@ -183,13 +266,14 @@ public final class CrashRun {
                 awaited.addWaiter(admin);
                 awaited.addWaiter(admin);
             }
-            List<Accident> choice = List.copyOf(possible);
-            Accident accident = choice.get(random.nextInt(choice.size()));
-            String where = server.chooseVictim(random);
-            long began = System.nanoTime();
-            String details = where + happen(accident, number);
-            awaitGrant("free-" + number);
-            long outageMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+            outageBeganNanos = System.nanoTime();
+            outageMillis = 0;
+            String details = switch (accident) {
+                case UPGRADE -> upgrade(number);
+                case LONG_FREEZE -> freezeLeader(bound.orElseThrow(), number);
+                default -> server.chooseVictim(random) + happen(accident, number);
+            };
+            awaitService(number);
             System.out.printf(
                     Locale.ROOT,
                     "round %d: %s; a free lock was granted after %.1f s%n",
@@ -210,6 +294,62 @@ public final class CrashRun {
         }
     }
 
+    /** Takes locks of the text protocol and of LDLM from the leader, which is the chosen node afterwards. */
+    private BoundLocks acquireAtLeader(int round) throws IOException, InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            String leader = server.awaitLeader(false, LIMIT_SECONDS);
+            server.chooseVictim(leader);
+            BoundLocks locks = new BoundLocks(round + "-" + attempt);
+            try {
+                locks.acquire(server.port(), server.grpcPort());
+                if (leader.equals(server.awaitLeader(false, LIMIT_SECONDS))) {
+                    return locks;
+                }
+            } catch (IOException | LdlmException failed) {
+                // An election after the last accident ends these connections, and proves nothing.
+                if (attempt >= MAX_ATTEMPTS) {
+                    throw failed;
+                }
+            }
+            locks.close();
+        }
+    }
+
+    /** Waits until the present outage ends. */
+    private void awaitService(int round) throws IOException, InterruptedException {
+        awaitGrant("free-" + round);
+        long now = System.nanoTime();
+        outageMillis = Math.max(outageMillis, TimeUnit.NANOSECONDS.toMillis(now - outageBeganNanos));
+        outageBeganNanos = now;
+    }
+
+    private String upgrade(int round) throws IOException, InterruptedException {
+        Upgrade upgrade = new Upgrade(server, random.nextLong());
+        return round / UPGRADE_EVERY % 2 == 0 ? upgrade.nodeByNode(() -> awaitService(round)) : upgrade.allAtOnce();
+    }
+
+    /** Freezes the leader until the other nodes have granted a lock of its clients to another client. */
+    private String freezeLeader(BoundLocks bound, int round) throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        server.freeze();
+        try {
+            awaitService(round);
+            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(KEPT_LIMIT_SECONDS);
+            while (!bound.isTakenOver()) {
+                if (System.nanoTime() - end > 0) {
+                    throw new IOException(
+                            "L3: a lock of a frozen leader's client stays for " + KEPT_LIMIT_SECONDS + " s");
+                }
+                Thread.sleep(50);
+            }
+        } finally {
+            server.thaw();
+        }
+        outageBeganNanos = System.nanoTime();
+        return "SIGSTOP of the leader for " + TimeUnit.NANOSECONDS.toMillis(outageBeganNanos - began)
+                + " ms, until the locks of its clients were free";
+    }
+
     private static boolean stopsTheServer(Accident accident) {
         return accident != Accident.CLIENT_DEATH && accident != Accident.FULL_DISK && accident != Accident.CLOCK;
     }
@@ -217,7 +357,8 @@ public final class CrashRun {
     /** Disturbs the server and returns a description. The server is running again afterwards, but may not be ready. */
     private String happen(Accident accident, int number)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        int millis = random.nextInt(7_000);
+        // The nodes of a cluster have decided about a failure after 2 s. A single server must outlast longer ones.
+        int millis = random.nextInt(server.isCluster() ? 2_500 : 7_000);
         switch (accident) {
             case KILL, KILL_AND_WAIT -> {
                 long down = accident == Accident.KILL ? 0 : 1_000 + millis % 4_000;
@@ -237,7 +378,9 @@ public final class CrashRun {
                 return "SIGTERM, started again at once";
             }
             case PAUSE -> {
-                server.pause(1_000 + millis);
+                server.freeze();
+                Thread.sleep(1_000 + millis);
+                server.thaw();
                 return "SIGSTOP for " + (1_000 + millis) + " ms";
             }
             case CLIENT_DEATH -> {
@@ -266,8 +409,8 @@ public final class CrashRun {
                 Thread.sleep(2_000);
                 return "wall clock set to " + hours + " h from the real time";
             }
+            default -> throw new AssertionError(accident);
         }
-        throw new AssertionError(accident);
     }
 
     /** Lets a node back into the cluster that has lost its data. */
@@ -306,7 +449,7 @@ public final class CrashRun {
 
     /** Ends a Java process and a text connection that hold locks. Other clients must get these locks (L3). */
     private void loseClients(String name) throws IOException, InterruptedException {
-        Process holder = new ProcessBuilder(new HolderOptions(server.uri(), name, 0).command())
+        Process holder = new ProcessBuilder(new HolderOptions(server.uri() + "?session-ttl=3s", name, 0).command())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try (BufferedReader says =
@@ -324,7 +467,7 @@ public final class CrashRun {
         } finally {
             holder.destroyForcibly().waitFor();
         }
-        awaitGrant(name + "-text");
+        awaitGrant(name + "-text", KEPT_LIMIT_SECONDS);
         awaitGrant(name);
     }
 
@@ -352,7 +495,11 @@ public final class CrashRun {
 
     /** Waits until a new client is granted a lock that no live client holds (L1, L3). */
     private void awaitGrant(String name) throws IOException, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+        awaitGrant(name, LIMIT_SECONDS);
+    }
+
+    private void awaitGrant(String name, long seconds) throws IOException, InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         String last = "it is taken";
         while (System.nanoTime() - end < 0) {
             if (!server.isAlive()) {
@@ -369,18 +516,23 @@ public final class CrashRun {
             }
             Thread.sleep(50);
         }
-        throw new IOException("L1: the free lock '" + name + "' was not granted for " + LIMIT_SECONDS + " s: " + last);
+        throw new IOException("L1: the free lock '" + name + "' was not granted for " + seconds + " s: " + last);
     }
 
-    /** Checks that no locks remain after all clients have closed (S9, L3). */
-    private void checkNothingIsLeft(CrashLoad load) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
+    /** Stops the load, and checks that no locks with certain names remain after all clients have closed (S9, L3). */
+    private void finish(CrashLoad load, Predicate<String> names) throws IOException, InterruptedException {
+        load.stop();
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(KEPT_LIMIT_SECONDS);
         List<String> left = new ArrayList<>();
         try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
             do {
                 Thread.sleep(100);
                 left.clear();
-                admin.forEachLock("", lock -> left.add(lock.toString()));
+                admin.forEachLock("", lock -> {
+                    if (names.test(lock.name())) {
+                        left.add(lock.toString());
+                    }
+                });
             } while (!left.isEmpty() && System.nanoTime() - end < 0);
         }
         if (!left.isEmpty()) {

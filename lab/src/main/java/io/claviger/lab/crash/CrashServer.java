@@ -1,5 +1,8 @@
 package io.claviger.lab.crash;
 
+import io.claviger.ClavigerException;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteConfig;
 import io.claviger.lab.Signals;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class CrashServer implements AutoCloseable {
     private static final int FILL_STEP_BYTES = 1 << 20;
     private static final long STOP_SECONDS = 30;
+    private static final long POLL_MILLIS = 100;
 
     /** A node of a cluster makes a snapshot after about 100 entries. */
     private static final String SMALL_SNAPSHOTS = "-Dclaviger.cluster.snapshot-bytes=20000";
@@ -36,6 +40,8 @@ final class CrashServer implements AutoCloseable {
     private final Optional<NodeNetwork> network;
     private final List<Node> nodes = new ArrayList<>();
     private volatile int victim;
+    private String javaOptions = "";
+    private Optional<Path> formerRelease = Optional.empty();
 
     /** A process with its options. */
     private static final class Node {
@@ -44,6 +50,9 @@ final class CrashServer implements AutoCloseable {
         private final int grpcPort;
         private final List<String> options;
         private volatile @Nullable Process process;
+
+        /** The program of a former release; empty = the node runs the program under test. */
+        private Optional<Path> release = Optional.empty();
 
         Node(String name, int port, int grpcPort, List<String> options) {
             this.name = name;
@@ -119,8 +128,45 @@ final class CrashServer implements AutoCloseable {
         return nodes.get(victim).grpcPort;
     }
 
-    int size() {
-        return nodes.size();
+    List<String> names() {
+        return nodes.stream().map(node -> node.name).toList();
+    }
+
+    /** Lets the processes use only the fast compiler. The other one costs a short-lived process more than it saves. */
+    void preferShortStarts() {
+        javaOptions = "-XX:TieredStopAtLevel=1 ";
+    }
+
+    /**
+     * Waits until a node leads, and returns its name.
+     *
+     * @param ofAll whether all other nodes must follow it
+     */
+    String awaitLeader(boolean ofAll, long seconds) throws IOException, InterruptedException {
+        if (!isCluster()) {
+            return nodes.get(0).name;
+        }
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+        String last = "";
+        while (System.nanoTime() - end < 0 && isAlive()) {
+            try (RemoteAdmin admin = RemoteConfig.parse(uri()).connectAdmin()) {
+                List<RemoteAdmin.Node> known = admin.nodes();
+                long followers = known.stream()
+                        .filter(node -> node.state().equals("follows"))
+                        .count();
+                Optional<RemoteAdmin.Node> leader = known.stream()
+                        .filter(node -> node.state().equals("leads"))
+                        .findAny();
+                if (leader.isPresent() && (!ofAll || followers == nodes.size() - 1)) {
+                    return leader.get().name();
+                }
+                last = known.toString();
+            } catch (ClavigerException notYet) {
+                last = notYet.toString();
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
+        throw new IOException("the cluster has no leader" + (ofAll ? " of all nodes: " : ": ") + last);
     }
 
     boolean isCluster() {
@@ -143,7 +189,41 @@ final class CrashServer implements AutoCloseable {
 
     /** Chooses a node by its name. */
     void chooseVictim(String name) {
-        victim = nodes.stream().map(node -> node.name).toList().indexOf(name);
+        victim = names().indexOf(name);
+    }
+
+    /** Kills all nodes, deletes their data, and starts a new cluster with the program of a former release. */
+    void beginAgainWith(Path release) throws IOException, InterruptedException {
+        killAll();
+        for (Node node : nodes) {
+            deleteData(node);
+            node.release = Optional.of(release);
+        }
+        formerRelease = Optional.of(release);
+        start();
+    }
+
+    /** Lets a node run the program under test from its next start on. */
+    void upgrade(String name) {
+        node(name).release = Optional.empty();
+    }
+
+    /** Runs the former release on the directory of a stopped node until it ends by itself. Returns its output. */
+    String startReleaseOnce(String name) throws IOException, InterruptedException {
+        Path output = folder.resolve("release.log");
+        Process process = command(node(name), formerRelease.orElseThrow())
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            process.waitFor(STOP_SECONDS, TimeUnit.SECONDS);
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+        return Files.readString(output);
+    }
+
+    private Node node(String name) {
+        return nodes.get(names().indexOf(name));
     }
 
     /** Starts the processes that do not run, and returns at once. */
@@ -157,12 +237,19 @@ final class CrashServer implements AutoCloseable {
     }
 
     private void start(Node node) throws IOException {
+        node.process = command(node, node.release.orElse(program))
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        folder.resolve("server.log").toFile()))
+                .start();
+    }
+
+    private ProcessBuilder command(Node node, Path launcher) throws IOException {
         List<String> command = new ArrayList<>();
         if (network.isPresent()) {
             command.addAll(NodeNetwork.startOf(nodes.indexOf(node)));
         }
         command.addAll(List.of(
-                program.toString(),
+                launcher.toString(),
                 "serve",
                 "--data-dir",
                 data(node).toString(),
@@ -176,9 +263,8 @@ final class CrashServer implements AutoCloseable {
                 "off"));
         command.addAll(node.options);
         ProcessBuilder builder = new ProcessBuilder(command);
-        if (isCluster()) {
-            builder.environment().merge("CLAVIGER_JAVA_OPTS", SMALL_SNAPSHOTS, (given, ours) -> given + " " + ours);
-        }
+        String ours = javaOptions + (isCluster() ? SMALL_SNAPSHOTS : "");
+        builder.environment().merge("CLAVIGER_JAVA_OPTS", ours, (given, added) -> given + " " + added);
         timeLibrary.ifPresent(library -> builder.environment()
                 .putAll(Map.of(
                         "LD_PRELOAD",
@@ -195,10 +281,11 @@ final class CrashServer implements AutoCloseable {
         if (timeLibrary.isPresent() && !Files.exists(clockFile())) {
             moveClock(0);
         }
-        node.process = builder.redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        folder.resolve("server.log").toFile()))
-                .start();
+        return builder.redirectErrorStream(true);
+    }
+
+    Path data(String name) {
+        return data(node(name));
     }
 
     private Path data(Node node) {
@@ -237,9 +324,11 @@ final class CrashServer implements AutoCloseable {
         }
     }
 
-    void pause(long millis) throws IOException, InterruptedException {
+    void freeze() throws IOException, InterruptedException {
         Signals.send("STOP", running());
-        Thread.sleep(millis);
+    }
+
+    void thaw() throws IOException, InterruptedException {
         Signals.send("CONT", running());
     }
 
@@ -286,13 +375,19 @@ final class CrashServer implements AutoCloseable {
     String loseDisk() throws IOException, InterruptedException {
         kill();
         Node node = nodes.get(victim);
-        try (Stream<Path> files = Files.walk(data(node))) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
-            }
-        }
+        deleteData(node);
         start();
         return node.name;
+    }
+
+    private void deleteData(Node node) throws IOException {
+        if (Files.exists(data(node))) {
+            try (Stream<Path> files = Files.walk(data(node))) {
+                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(file);
+                }
+            }
+        }
     }
 
     /** Moves the wall clock of the server, which notices it within a second. The monotonic clock does not change. */

@@ -1,32 +1,46 @@
 package io.claviger.lab.crash;
 
-import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteConfig;
 import io.claviger.lab.Arguments;
 import io.claviger.lab.Load;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
-/** Kills the leader of a cluster, and checks how long clients get no service. The machine must have nothing else to do. */
+/**
+ * Kills and freezes the leader of a cluster, and checks how long clients get no service. The machine must have nothing
+ * else to do.
+ */
 public final class Failover {
     private static final String USAGE = "Failover program=FILE folder=DIR ports=N,N,… (three for each node) [rounds=3]";
 
-    /** The limit of rule L7 in {@code docs/SPEC.md}. */
-    private static final Duration LIMIT = Duration.ofSeconds(3);
-
     private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final long POLL_MILLIS = 100;
+
+    /** The ways in which a leader fails, with their limits of rule L7 in {@code docs/SPEC.md}. */
+    private enum Failure {
+        KILL("kill -9", 3),
+        FREEZE("SIGSTOP", 6);
+
+        private final String signal;
+        private final int limitSeconds;
+
+        Failure(String signal, int limitSeconds) {
+            this.signal = signal;
+            this.limitSeconds = limitSeconds;
+        }
+    }
+
+    /** The times from the signal until a connected client was granted a lock, and until a new client was too. */
+    private record Outage(double firstSeconds, double allSeconds) {}
 
     private final CrashServer cluster;
-    private boolean passed = true;
 
     private Failover(CrashServer cluster) {
         this.cluster = cluster;
@@ -52,63 +66,66 @@ public final class Failover {
     }
 
     private boolean run(long rounds) throws IOException, InterruptedException {
-        for (int round = 1; round <= rounds && passed; round++) {
-            cluster.start();
-            L7_serviceResumesWithinThreeSecondsAfterTheLeaderIsKilled(round);
+        boolean passed = true;
+        for (Failure failure : Failure.values()) {
+            List<Outage> outages = new ArrayList<>();
+            for (int round = 1; round <= rounds; round++) {
+                Outage outage = L7_serviceResumesInTimeAfterTheLeaderFails(failure, round);
+                outages.add(outage);
+                if (outage.allSeconds() >= failure.limitSeconds) {
+                    System.out.println("VIOLATION L7: the limit is " + failure.limitSeconds + " s");
+                    passed = false;
+                }
+            }
+            System.out.printf(
+                    Locale.ROOT,
+                    "%s of the leader, medians: next grant after %.2f s, a new client was served after %.2f s%n",
+                    failure.signal,
+                    median(outages.stream().mapToDouble(Outage::firstSeconds)),
+                    median(outages.stream().mapToDouble(Outage::allSeconds)));
         }
         return passed;
     }
 
-    /** Measures from the signal until a connected client and a new one have each been granted a lock. */
-    private void L7_serviceResumesWithinThreeSecondsAfterTheLeaderIsKilled(int round)
+    private static double median(DoubleStream values) {
+        double[] sorted = values.sorted().toArray();
+        return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+    }
+
+    private Outage L7_serviceResumesInTimeAfterTheLeaderFails(Failure failure, int round)
             throws IOException, InterruptedException {
-        String leader = awaitLeaderOfAllNodes();
+        cluster.start();
+        String leader = cluster.awaitLeader(true, PATIENCE.toSeconds());
         cluster.chooseVictim(leader);
         try (LockClient connected = LockClient.connect(cluster.uri());
                 Lease held = connected.lock("held").acquire(PATIENCE).orElseThrow()) {
             long began = System.nanoTime();
-            cluster.kill();
-            connected.lock("free").acquire(PATIENCE).orElseThrow().release();
+            if (failure == Failure.KILL) {
+                cluster.kill();
+            } else {
+                cluster.freeze();
+            }
+            Lease next = connected.lock("free").acquire(PATIENCE).orElseThrow();
+            double first = (System.nanoTime() - began) / 1e9;
+            next.release();
             try (LockClient fresh = LockClient.connect(cluster.uri())) {
                 fresh.lock("free").acquire(PATIENCE).orElseThrow().release();
             }
-            Duration outage = Duration.ofNanos(System.nanoTime() - began);
+            double seconds = (System.nanoTime() - began) / 1e9;
             System.out.printf(
                     Locale.ROOT,
-                    "round %d: kill -9 of the leader %s; service resumed after %.2f s%n",
+                    "round %d: %s of the leader %s; next grant after %.2f s, a new client was served after %.2f s%n",
                     round,
+                    failure.signal,
                     leader,
-                    outage.toMillis() / 1e3);
-            if (outage.compareTo(LIMIT) >= 0) {
-                System.out.println("VIOLATION L7: the limit is " + LIMIT.toSeconds() + " s");
-                passed = false;
-            }
+                    first,
+                    seconds);
             // Throws if the new leader does not know the lock.
             held.renew();
-        }
-    }
-
-    /** Waits until one node leads and all others follow it. Returns the leader's name. */
-    private String awaitLeaderOfAllNodes() throws IOException, InterruptedException {
-        long end = System.nanoTime() + PATIENCE.toNanos();
-        String last = "";
-        while (System.nanoTime() - end < 0 && cluster.isAlive()) {
-            try (RemoteAdmin admin = RemoteConfig.parse(cluster.uri()).connectAdmin()) {
-                List<RemoteAdmin.Node> nodes = admin.nodes();
-                List<RemoteAdmin.Node> others = nodes.stream()
-                        .filter(node -> !node.state().equals("follows"))
-                        .toList();
-                if (nodes.size() == cluster.size()
-                        && others.size() == 1
-                        && others.get(0).state().equals("leads")) {
-                    return others.get(0).name();
-                }
-                last = nodes.toString();
-            } catch (ClavigerException notYet) {
-                last = notYet.toString();
+            if (failure == Failure.FREEZE) {
+                cluster.thaw();
             }
-            Thread.sleep(POLL_MILLIS);
+            return new Outage(first, seconds);
         }
-        throw new IOException("the cluster did not become complete: " + last);
     }
 }
