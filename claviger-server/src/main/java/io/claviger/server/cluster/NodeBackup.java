@@ -49,6 +49,7 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
     }
 
     private static NodeBackup of(NodeFiles files) throws IOException {
+        RaftProcess.prepare();
         Instant begun = Instant.now();
         StoredLog log = files.hasFormerFormat()
                 ? FormerJournal.read(files.log())
