@@ -36,8 +36,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Translates the directories that a release wrote. {@code lab/compatibility/check-data} also runs clusters on them. */
 class FormerJournalTest {
-    private static final Path RELEASED = Path.of("../lab/compatibility/released-data/d9fb36b6");
-
     /** The value of the records that no client saw confirmed. */
     private static final String UNCONFIRMED = "never confirmed";
 
@@ -136,7 +134,7 @@ class FormerJournalTest {
 
     @Test
     void aNodeThatHasLostItsJournal_getsNoNewOne() throws Exception {
-        unpack("cluster-founding");
+        ReleasedData.unpack("cluster-founding", folder);
         Path log = folder.resolve("data/b/cluster");
         FileUtils.cleanDirectory(log.toFile());
 
@@ -157,31 +155,13 @@ class FormerJournalTest {
         assertThatThrownBy(() -> journal.apply(1, new byte[] {9})).hasMessage("record 1 has an unknown kind");
     }
 
-    private void unpack(String fixture) throws IOException, InterruptedException {
-        FileUtils.cleanDirectory(folder.toFile());
-        String archive = RELEASED.resolve(fixture).resolve("data.tar.xz").toString();
-        Process tar = new ProcessBuilder(
-                        "tar",
-                        "-xJf",
-                        archive,
-                        "--no-same-owner",
-                        "--exclude=reserve",
-                        "--exclude=next",
-                        "-C",
-                        folder.toString())
-                .redirectErrorStream(true)
-                .start();
-        assertThat(tar.getInputStream()).hasContent("");
-        assertThat(tar.waitFor()).isZero();
-    }
-
     private List<Translated> convert(String fixture) throws IOException, InterruptedException {
         return convert(fixture, Long.MAX_VALUE);
     }
 
     /** Converts all members. Returns them in the order of an election, the one with the best log last. */
     private List<Translated> convert(String fixture, long keptBytes) throws IOException, InterruptedException {
-        unpack(fixture);
+        ReleasedData.unpack(fixture, folder);
         List<Translated> nodes = new ArrayList<>();
         try (Stream<Path> directories = Files.list(folder.resolve("data"))) {
             for (Path directory : directories.sorted().toList()) {
