@@ -5,8 +5,10 @@ import io.claviger.server.security.Places.Place;
 import io.claviger.server.security.Refusals;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionMetaData;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <li>Each connection needs a place in the server's connection limit. Without one, it is open for a short time, in
  *     which {@link RequestFilter} names the limit.
  * <li>A request must arrive within a time limit. Jetty itself limits only the pause between two bytes.
+ * <li>The number of headers is limited. Jetty itself limits only their length.
  * <li>The header {@code Upgrade} is ignored. If a proxy removes the header {@code Connection} that belongs to it, Jetty
  *     would refuse the request.
  * <li>The header {@code X-HTTP-Method-Override} is ignored. Javalin would take the method from it.
@@ -114,18 +117,36 @@ final class HttpConnections extends HttpConnectionFactory {
         @Override
         protected RequestHandler newRequestHandler() {
             return new RequestHandler() {
+                private int headers;
+
                 @Override
                 public void messageBegin() {
                     if (!isRequestBufferEmpty()) {
                         arriving();
                     }
+                    headers = 0;
                     super.messageBegin();
                 }
 
                 @Override
                 public void parsedHeader(HttpField field) {
+                    countHeader();
                     if (field.getHeader() != HttpHeader.UPGRADE && !field.is("X-HTTP-Method-Override")) {
                         super.parsedHeader(field);
+                    }
+                }
+
+                @Override
+                public void parsedTrailer(HttpField field) {
+                    countHeader();
+                    super.parsedTrailer(field);
+                }
+
+                private void countHeader() {
+                    if (++headers > HttpLimits.MAX_HEADERS) {
+                        throw new HttpException.RuntimeException(
+                                HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE_431,
+                                "more than " + HttpLimits.MAX_HEADERS + " headers");
                     }
                 }
 

@@ -16,6 +16,9 @@ final class HttpLimits {
      */
     static final int MAX_HEADER_BYTES = 16 * 1024;
 
+    /** The limit of the headers and trailers of a request. Each takes about 150 bytes, however short it is. */
+    static final int MAX_HEADERS = 100;
+
     /** The approximate memory of a connection with the longest headers. */
     static final int CONNECTION_BYTES = 48 * 1024;
 

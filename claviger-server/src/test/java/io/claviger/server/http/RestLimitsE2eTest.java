@@ -82,6 +82,16 @@ class RestLimitsE2eTest {
     }
 
     @Test
+    void theNumberOfHeadersHasALimit_inEachRequest() {
+        String most = "POST /session HTTP/1.1\r\nHost: localhost\r\n" + "X: x\r\n".repeat(HttpLimits.MAX_HEADERS - 1);
+        try (RawHttp raw = server.raw()) {
+            assertThat(raw.send(most + "\r\n").reply().status()).isEqualTo(201);
+            assertThat(raw.send(most + "\r\n").reply().status()).isEqualTo(201);
+            assertThat(raw.send(most + "X: x\r\n\r\n").reply().status()).isEqualTo(431);
+        }
+    }
+
+    @Test
     void whatIsNoHttpIsToldSoWithoutOurInside() {
         try (RawHttp raw = server.raw()) {
             raw.send("lock,name:a\r\n\r\n");
