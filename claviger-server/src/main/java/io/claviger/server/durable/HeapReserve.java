@@ -1,6 +1,7 @@
 package io.claviger.server.durable;
 
 import java.lang.ref.SoftReference;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -9,7 +10,8 @@ import java.util.List;
  *
  * <p>The reserve is a part of the heap that is only softly reachable. Java frees it before it throws an
  * {@link OutOfMemoryError}. The other threads then continue in that space, until the task notices the loss and drops
- * its own data.
+ * its own data. Before that, Java may spend many seconds on collections that free almost nothing. So the task also
+ * gives up after a few of these.
  */
 final class HeapReserve {
     private static final int PART_OF_HEAP = 16;
@@ -18,9 +20,14 @@ final class HeapReserve {
     /** The reserve is allocated in pieces, so that its own allocation cannot exhaust the heap. */
     private static final int PIECES = 32;
 
+    /** The task gives up after this many collections in a row that left less than half the size of the reserve free. */
+    private static final int MAX_POOR_COLLECTIONS = 3;
+
     private final int pieceBytes =
             (int) (Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / PART_OF_HEAP) / PIECES);
     private final List<SoftReference<byte[]>> pieces = new ArrayList<>();
+    private WeakReference<Object> untilCollection = new WeakReference<>(new Object());
+    private int poorCollections;
 
     /**
      * Checks that the heap still has room for the reserve, which the first call allocates. The task must call this
@@ -29,6 +36,7 @@ final class HeapReserve {
      * @throws IllegalStateException if the heap was nearly full at some time since the first call
      */
     void check() {
+        checkCollections();
         checkPieces();
         while (pieces.size() < PIECES) {
             pieces.add(new SoftReference<>(new byte[pieceBytes]));
@@ -40,9 +48,26 @@ final class HeapReserve {
         for (SoftReference<byte[]> piece : pieces) {
             // Reading a piece also keeps Java from freeing it as unused.
             if (piece.get() == null) {
-                throw new IllegalStateException(
-                        "the heap has no room for a copy of the state now. If this repeats, raise the heap with -Xmx");
+                throw noRoom();
             }
         }
+    }
+
+    private void checkCollections() {
+        if (!untilCollection.refersTo(null)) {
+            return;
+        }
+        Runtime runtime = Runtime.getRuntime();
+        long freeBytes = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
+        poorCollections = freeBytes < (long) pieceBytes * PIECES / 2 ? poorCollections + 1 : 0;
+        if (poorCollections >= MAX_POOR_COLLECTIONS) {
+            throw noRoom();
+        }
+        untilCollection = new WeakReference<>(new Object());
+    }
+
+    private static IllegalStateException noRoom() {
+        return new IllegalStateException(
+                "the heap has no room for a copy of the state now. If this repeats, raise the heap with -Xmx");
     }
 }
