@@ -158,21 +158,20 @@ public final class Console {
         Predicate<LockSummary> wanted = matches(text, lock -> lock.name() + '\n' + lock.label());
         return allLocks.search(
                         all -> {
-                            Predicate<LockSummary> found = wanted.and(filter::matches);
-                            List<LockSummary> shown =
-                                    page(first(all.stream().filter(found), sort.order(), page * PAGE), page);
+                            Counts counts = new Counts();
+                            Stream<LockSummary> found = all.stream()
+                                    .peek(counts::add)
+                                    .filter(wanted.and(filter::matches))
+                                    .peek(lock -> counts.matching++);
+                            List<LockSummary> shown = page(first(found, sort.order(), page * PAGE), page);
                             int total = all.size();
-                            int matching = (int) all.stream().filter(found).count();
-                            int waited = count(all, LockFilter.WAITED);
-                            int longHeld = count(all, LockFilter.LONG);
-                            int semaphores = count(all, LockFilter.SEMAPHORES);
                             return sequencer.<Object>query(machine -> new Views.Locks(
                                     System.currentTimeMillis(),
                                     total,
-                                    matching,
-                                    waited,
-                                    longHeld,
-                                    semaphores,
+                                    counts.matching,
+                                    counts.waited,
+                                    counts.longHeld,
+                                    counts.semaphores,
                                     shown.stream()
                                             .flatMap(lock -> view(machine, lock, 1, 0))
                                             .toList()));
@@ -181,8 +180,18 @@ public final class Console {
                 .thenCompose(Function.identity());
     }
 
-    private static int count(LockCopy locks, LockFilter filter) {
-        return (int) locks.stream().filter(filter::matches).count();
+    /** The numbers of locks beside a search. They are counted in its pass, because each pass creates all summaries anew. */
+    private static final class Counts {
+        int matching;
+        int waited;
+        int longHeld;
+        int semaphores;
+
+        void add(LockSummary lock) {
+            waited += LockFilter.WAITED.matches(lock) ? 1 : 0;
+            longHeld += LockFilter.LONG.matches(lock) ? 1 : 0;
+            semaphores += LockFilter.SEMAPHORES.matches(lock) ? 1 : 0;
+        }
     }
 
     /** Returns one lock with its holders, its queue and its history. */
