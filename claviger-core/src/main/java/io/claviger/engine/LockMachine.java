@@ -278,7 +278,12 @@ public final class LockMachine {
      * @param contended whether to return only names with waiters
      */
     public List<LockSummary> summaries(boolean contended) {
-        return new Queries(state).summaries(contended);
+        LockCopy copy = startCopy(contended);
+        boolean complete = false;
+        while (!complete) {
+            complete = copy.advance();
+        }
+        return copy.stream().toList();
     }
 
     /**

@@ -24,26 +24,6 @@ final class Queries {
         return lock == null ? null : view(lock, maxHolders, maxWaiters);
     }
 
-    List<LockSummary> summaries(boolean contended) {
-        List<LockSummary> all = new ArrayList<>();
-        if (!contended || state.waiters > 0) {
-            state.locks.forEach(lock -> {
-                if (lock.holders != null && (!contended || lock.queue != null)) {
-                    all.add(summary(lock, lock.holders));
-                }
-            });
-        }
-        return all;
-    }
-
-    private LockSummary summary(LockState lock, Claim holder) {
-        long[] waited = {0};
-        if (lock.queue != null) {
-            Rings.forEach(lock.queue.head, claim -> claim.lockNext, claim -> waited[0] += seconds(claim));
-        }
-        return new LockSummary(lock.name, lock.capacity(), holder.label(), seconds(holder), lock.waiters(), waited[0]);
-    }
-
     List<SessionClaim> claims(long session, int limit) {
         SessionState live = state.sessions.find(session);
         Claim first = live == null ? null : live.claims;
