@@ -1,5 +1,8 @@
 package io.claviger.cli.tcpnetlock;
 
+import static io.claviger.internal.BoundSessions.PROBE_INTERVAL;
+import static io.claviger.internal.BoundSessions.SILENCE_LIMIT;
+
 import io.claviger.cli.process.OneLine;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,6 +16,9 @@ import java.util.function.Consumer;
 /**
  * A granted lock. While it is held, one thread reads the connection and sends the keep-alives. So the tool notices a
  * lost server at once. No other thread reads, so that no answer is taken for another.
+ *
+ * <p>A Claviger server gets keep-alives in any case. If it is silent, another server may have taken over, and will free
+ * the lock (S18). An original server has no successor, so its silence matters only with {@code --keep-alive}.
  *
  * <p>{@link #close} always frees the lock. {@link #release} frees it by name, and tells whether the server confirmed
  * the release.
@@ -33,6 +39,7 @@ final class HeldLock implements AutoCloseable {
     record UnexpectedAnswer(String reason) implements Loss {}
 
     private final TextConnection connection;
+    private final boolean byClaviger;
     private final Optional<Duration> keepAlive;
     private final Consumer<Loss> onLoss;
 
@@ -49,20 +56,27 @@ final class HeldLock implements AutoCloseable {
     private long dueNanos;
     private boolean awaitingAlive;
 
-    private HeldLock(TextConnection connection, Optional<Duration> keepAlive, Consumer<Loss> onLoss) {
-        this.connection = connection;
-        this.keepAlive = keepAlive;
+    /** When the newest request was sent. Only the watching thread uses it. */
+    private long sentNanos;
+
+    private HeldLock(LockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<Loss> onLoss) {
+        this.connection = granted.connection();
+        this.byClaviger = granted.byClaviger();
+        this.sentNanos = granted.askedNanos();
+        this.keepAlive = byClaviger
+                ? keepAlive.filter(time -> time.compareTo(PROBE_INTERVAL) < 0).or(() -> Optional.of(PROBE_INTERVAL))
+                : keepAlive;
         this.onLoss = onLoss;
     }
 
     /**
      * Starts to watch the connection of a granted lock.
      *
-     * @param keepAlive time between an answer and the next keep-alive; empty for none
+     * @param keepAlive time between an answer and the next keep-alive that the user has asked for; empty for none
      * @param onLoss called by the watching thread, at most once, and not after the release has begun
      */
-    static HeldLock watch(TextConnection connection, Optional<Duration> keepAlive, Consumer<Loss> onLoss) {
-        HeldLock lock = new HeldLock(connection, keepAlive, onLoss);
+    static HeldLock watch(LockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<Loss> onLoss) {
+        HeldLock lock = new HeldLock(granted, keepAlive, onLoss);
         Thread watcher = new Thread(lock::watch, "lock-watch");
         watcher.setDaemon(true);
         watcher.start();
@@ -122,24 +136,37 @@ final class HeldLock implements AutoCloseable {
             end.complete(Optional.empty());
             return false;
         }
+        if (byClaviger && (code.equals("lost") || (line.get().equals("err,not held") && !releasing))) {
+            // The end of the connection follows.
+            lost(new Disconnected("the server closed the connection"));
+            return false;
+        }
         lost(new UnexpectedAnswer("unexpected response '" + OneLine.of(line.get()) + "'"));
         return false;
     }
 
     private void scheduleKeepAlive() {
         awaitingAlive = false;
-        dueNanos = System.nanoTime() + keepAlive.map(HeldLock::nanos).orElse(FAR_NANOS);
+        dueNanos = (byClaviger ? sentNanos : System.nanoTime())
+                + keepAlive.map(HeldLock::nanos).orElse(FAR_NANOS);
     }
 
     private boolean keepAliveDue() throws IOException {
         if (awaitingAlive) {
-            lost(new Disconnected("no response to a keep-alive within " + ANSWER_TIMEOUT.toSeconds() + " s"));
+            lost(new Disconnected(
+                    byClaviger
+                            ? "no response for " + SILENCE_LIMIT.toSeconds() + " s"
+                            : "no response to a keep-alive within " + ANSWER_TIMEOUT.toSeconds() + " s"));
             return false;
         }
         if (keepAlive.isPresent()) {
-            connection.send(".keepalive");
+            long now = System.nanoTime();
+            // After a pause of this process, the server still gets the time to answer.
+            long leftNanos = Math.max(sentNanos + SILENCE_LIMIT.toNanos() - now, PROBE_INTERVAL.toNanos());
+            dueNanos = now + (byClaviger ? leftNanos : ANSWER_TIMEOUT.toNanos());
+            sentNanos = now;
             awaitingAlive = true;
-            dueNanos = System.nanoTime() + ANSWER_TIMEOUT.toNanos();
+            connection.send(".keepalive");
         } else {
             scheduleKeepAlive();
         }

@@ -17,8 +17,13 @@ record LockRequest(Endpoint server, String lockName) {
     /** The result of a request. */
     sealed interface Answer {}
 
-    /** The lock was granted. It is held as long as the connection lives. */
-    record Granted(TextConnection connection) implements Answer {}
+    /**
+     * The lock was granted. It is held as long as the connection lives.
+     *
+     * @param byClaviger whether the server is Claviger, whose locks another server can take over
+     * @param askedNanos when the request was sent
+     */
+    record Granted(TextConnection connection, boolean byClaviger, long askedNanos) implements Answer {}
 
     /**
      * The lock was not granted.
@@ -93,19 +98,21 @@ record LockRequest(Endpoint server, String lockName) {
     private Answer ask(TextConnection connection) {
         String clientId = server.clientId().map(id -> ",client-id:" + id).orElse("");
         try {
-            connection.send("lock,name:" + lockName + clientId);
+            long askedNanos = System.nanoTime();
+            // The original ignores unknown parameters. Claviger answers this one with a token.
+            connection.send("lock,name:" + lockName + clientId + ",info:1");
             Optional<String> line = connection.readLine(ANSWER_TIMEOUT.toNanos());
-            return line.map(l -> understand(connection, l))
+            return line.map(l -> understand(connection, l, askedNanos))
                     .orElseGet(() -> new NoAnswer("no response within " + ANSWER_TIMEOUT.toSeconds() + " s"));
         } catch (IOException e) {
             return new NoAnswer(OneLine.of(String.valueOf(e.getMessage())));
         }
     }
 
-    private static Answer understand(TextConnection connection, String line) {
+    private static Answer understand(TextConnection connection, String line, long askedNanos) {
         String[] codeAndRest = line.split(",", 2);
         return switch (codeAndRest[0]) {
-            case "ok" -> new Granted(connection);
+            case "ok" -> new Granted(connection, line.startsWith("ok,token:"), askedNanos);
             case "not-granted" -> new NotGranted(Optional.empty());
             case "err" ->
                 new NotGranted(Optional.of(

@@ -78,7 +78,7 @@ public final class TnlClient {
         }
         LockRequest.Answer answer = ((Event.Answered) event).answer();
         if (answer instanceof LockRequest.Granted granted) {
-            return hold(granted.connection());
+            return hold(granted);
         }
         return failed(answer);
     }
@@ -101,9 +101,8 @@ public final class TnlClient {
         return CONNECTION_REFUSED;
     }
 
-    private int hold(TextConnection connection) throws InterruptedException {
-        try (HeldLock lock =
-                HeldLock.watch(connection, options.keepAlive(), loss -> events.add(new Event.Lost(loss)))) {
+    private int hold(LockRequest.Granted granted) throws InterruptedException {
+        try (HeldLock lock = HeldLock.watch(granted, options.keepAlive(), loss -> events.add(new Event.Lost(loss)))) {
             out.println("ok");
             out.flush();
             while (true) {

@@ -78,7 +78,7 @@ public final class TnlDo {
             }
             LockRequest.Answer answer = ((Event.Answered) event).answer();
             if (answer instanceof LockRequest.Granted granted) {
-                return runHolding(granted.connection());
+                return runHolding(granted);
             }
             if (!(answer instanceof LockRequest.NotGranted refusal)) {
                 return noServer(answer);
@@ -115,9 +115,8 @@ public final class TnlDo {
         return NO_SERVER;
     }
 
-    private int runHolding(TextConnection connection) throws InterruptedException {
-        try (HeldLock lock =
-                HeldLock.watch(connection, options.keepAlive(), loss -> events.add(new Event.Lost(loss)))) {
+    private int runHolding(LockRequest.Granted granted) throws InterruptedException {
+        try (HeldLock lock = HeldLock.watch(granted, options.keepAlive(), loss -> events.add(new Event.Lost(loss)))) {
             console.info("Lock '" + options.lockName() + "' was granted. Proceeding with command '"
                     + OneLine.of(options.command().toString()) + "'");
             CommandRun.Outcome outcome = runCommand();

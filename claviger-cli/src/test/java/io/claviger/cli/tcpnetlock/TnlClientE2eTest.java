@@ -106,7 +106,7 @@ class TnlClientE2eTest {
                 ToolProcess tool = ToolProcess.start(
                         directory, TnlClient.class, "--port", server.port(), "--client-id=me@here", "n")) {
             tool.untilOutput("ok\n");
-            assertThat(server.record()).containsExactly("1:lock,name:n,client-id:me@here");
+            assertThat(server.record()).containsExactly("1:lock,name:n,client-id:me@here,info:1");
             assertThat(tool.running()).isTrue();
             assertThat(tool.err()).isEmpty();
         }
@@ -140,7 +140,7 @@ class TnlClientE2eTest {
         try (ScriptedServer server = new ScriptedServer(script)) {
             assertThat(run(server, "--keep-alive", "--keep-alive-secs=1", "n"))
                     .isEqualTo(new InJvm(4, "ok\n", "ERROR: lost the lock 'n': unexpected response 'bad-action'\n"));
-            assertThat(server.record()).startsWith("1:lock,name:n", "1:.keepalive");
+            assertThat(server.record()).startsWith("1:lock,name:n,info:1", "1:.keepalive");
         }
     }
 

@@ -40,7 +40,7 @@ class TnlDoE2eTest {
             InJvm result = run(server, "--lock-name", "n", "--", "sh", "-c", script);
 
             assertThat(result).isEqualTo(new InJvm(status, "", ""));
-            assertThat(server.record()).startsWith("1:lock,name:n", "1:release");
+            assertThat(server.record()).startsWith("1:lock,name:n,info:1", "1:release");
         }
     }
 
@@ -69,7 +69,7 @@ class TnlDoE2eTest {
             assertThat(run(server, "--shell", "no-such-command-here 2>/dev/null")
                             .status())
                     .isEqualTo(127);
-            assertThat(server.record().get(0)).isEqualTo("1:lock,name:echo_a__grep_-q_a");
+            assertThat(server.record().get(0)).isEqualTo("1:lock,name:echo_a__grep_-q_a,info:1");
         }
     }
 
@@ -83,7 +83,8 @@ class TnlDoE2eTest {
             assertThat(InJvm.tnlDo(environment, "--port", server.port(), "--client-id=x", "true")
                             .status())
                     .isZero();
-            assertThat(server.record()).contains("1:lock,name:true,client-id:me@here", "2:lock,name:true,client-id:x");
+            assertThat(server.record())
+                    .contains("1:lock,name:true,client-id:me@here,info:1", "2:lock,name:true,client-id:x,info:1");
         }
     }
 
@@ -321,7 +322,7 @@ class TnlDoE2eTest {
             InJvm result = run(server, "--keep-alive", "--keep-alive-secs=1", "--lock-name=n", "--", "sleep", "4");
             assertThat(result).isEqualTo(new InJvm(0, "", ""));
             assertThat(server.record())
-                    .startsWith("1:lock,name:n", "1:.keepalive", "1:.keepalive")
+                    .startsWith("1:lock,name:n,info:1", "1:.keepalive", "1:.keepalive")
                     .containsOnlyOnce("1:release");
         }
     }
@@ -330,7 +331,7 @@ class TnlDoE2eTest {
     void withoutKeepAliveNoneIsSent() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             run(server, "--keep-alive-secs=1", "--lock-name=n", "--", "sleep", "1.5");
-            assertThat(server.record()).startsWith("1:lock,name:n", "1:release");
+            assertThat(server.record()).startsWith("1:lock,name:n,info:1", "1:release");
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.cli.process.ToolProcess;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,6 +142,41 @@ class TnlDoLostServerE2eTest {
             assertThat(tool.status()).isEqualTo(122);
             assertThat(ToolProcess.survivors(pids())).isEmpty();
             assertThat(tool.err()).hasLineCount(1).contains("no response to a keep-alive within 10 s");
+        }
+    }
+
+    private static String asClaviger(int connection, String line) {
+        return line.startsWith("lock,") ? "ok,token:7,key:k" : ScriptedServer.granting(connection, line);
+    }
+
+    @Test
+    @Tag("full")
+    void S18_silentClavigerIsALostServer_withAndWithoutKeepAlive_butASilentOriginalIsNot() throws Exception {
+        ScriptedServer.Script frozen =
+                (c, line) -> line.startsWith("lock,") ? asClaviger(c, line) : ScriptedServer.SILENCE;
+        try (ScriptedServer original =
+                        new ScriptedServer((c, line) -> line.startsWith("lock,") ? "ok" : ScriptedServer.SILENCE);
+                ScriptedServer claviger = new ScriptedServer(frozen);
+                ToolProcess staying = start(original, "sleep 300");
+                ToolProcess plain = start(claviger, "sleep 300");
+                ToolProcess rare = start(claviger, "sleep 300", "--keep-alive", "--keep-alive-secs=100")) {
+            for (ToolProcess tool : List.of(plain, rare)) {
+                assertThat(tool.status()).isEqualTo(122);
+                assertThat(tool.err()).hasLineCount(1).contains("no response for 13 s");
+            }
+            assertThat(original.record()).containsExactly("1:lock,name:n,info:1");
+            assertThat(staying.err()).isEmpty();
+        }
+    }
+
+    @Test
+    void lossThatClavigerAnnouncesIsALostServer() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(TnlDoLostServerE2eTest::asClaviger);
+                ToolProcess tool = start(server, familyOf("wait"))) {
+            untilFamily(4);
+            server.say("lost,name:n,token:7,reason:revoked");
+            assertThat(tool.status()).isEqualTo(122);
+            assertThat(tool.err()).startsWith(LOST);
         }
     }
 
