@@ -1,6 +1,7 @@
 package io.claviger.ldlm;
 
 import io.claviger.LossReason;
+import io.claviger.internal.BoundSessions;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
@@ -16,6 +17,9 @@ import java.time.Duration;
 final class HeldTime {
     /** If the wall clock is ahead of the monotonic clock by this much, the machine was suspended. */
     private static final long SLEPT_NANOS = 1_000_000_000L;
+
+    /** How long a lock with a timeout outlasts silence. By default, the server closes a silent connection after 40 s. */
+    private static final Duration LEASED_SILENCE_LIMIT = Duration.ofSeconds(30);
 
     private final TimeSource time;
 
@@ -75,6 +79,28 @@ final class HeldTime {
         }
         long length = sure.toNanos();
         return length - Validity.marginNanos(length) - base.elapsedNanos(time);
+    }
+
+    /** Returns when the newest successful request was sent. */
+    SendTime base() {
+        return base;
+    }
+
+    /** Returns how long a lock with this timeout is certainly held while a Claviger server is silent. */
+    static Duration silenceLimit(Duration lockTimeout) {
+        if (lockTimeout.isZero()) {
+            return BoundSessions.SILENCE_LIMIT;
+        }
+        return lockTimeout.compareTo(LEASED_SILENCE_LIMIT) < 0 ? lockTimeout : LEASED_SILENCE_LIMIT;
+    }
+
+    /** Returns whether the lock timeout alone would let the holder rely on a silent server for too long. */
+    boolean outlastsSilence() {
+        return !silenceLimit(sure).equals(sure);
+    }
+
+    long untilSilentNanos(SendTime lastContact) {
+        return silenceLimit(sure).toNanos() - lastContact.elapsedNanos(time);
     }
 
     /** Returns the time until the next renewal is due; negative if it is overdue. */

@@ -32,6 +32,9 @@ final class Holding {
      */
     private static final int RETRY_PART = 10;
 
+    /** How long the renewal after the end of a connection may take: 3 s, in which a cluster elects its leader. */
+    private static final long DOUBT_NANOS = 3_000_000_000L;
+
     /** Means that the connection that locked the lock is unknown. */
     private static final long NO_CONNECTION = 0;
 
@@ -114,7 +117,7 @@ final class Holding {
     // ------------------------------------------------------------------------------------------ validity
 
     synchronized boolean isHeld() {
-        return state == State.HELD && held.leftNanos() > 0;
+        return state == State.HELD && leftNanos() > 0;
     }
 
     /**
@@ -126,15 +129,36 @@ final class Holding {
     }
 
     synchronized Duration validity() {
-        return state == State.HELD ? Duration.ofNanos(Math.max(0, held.leftNanos())) : Duration.ZERO;
+        return state == State.HELD ? Duration.ofNanos(Math.max(0, leftNanos())) : Duration.ZERO;
+    }
+
+    private long leftNanos() {
+        return Math.min(held.leftNanos(), untilSilentNanos());
+    }
+
+    private long untilSilentNanos() {
+        return dependsOnProbes()
+                ? held.untilSilentNanos(locks.probes().lastContact(connection, held.base()))
+                : Long.MAX_VALUE;
+    }
+
+    private boolean dependsOnProbes() {
+        return locks.endsWithConnection(token) && held.outlastsSilence();
+    }
+
+    private LossReason overdue() {
+        return held.leftNanos() > 0 ? LossReason.SERVER_UNREACHABLE : held.overdue();
     }
 
     private void scheduleAll() {
-        if (held.hasTimeout()) {
+        if (dependsOnProbes()) {
+            locks.probes().watch(key);
+        }
+        if (held.hasTimeout() || dependsOnProbes()) {
             scheduleEnd();
-            if (isRenewedHere) {
-                scheduleNext(held.untilRenewalNanos(locks.settings().renewalRule()));
-            }
+        }
+        if (isRenewedHere) {
+            scheduleNext(held.untilRenewalNanos(locks.settings().renewalRule()));
         }
     }
 
@@ -142,22 +166,28 @@ final class Holding {
         if (end != null) {
             end.cancel();
         }
-        end = locks.time().schedule(this::endIfOver, held.leftNanos());
+        end = locks.time().schedule(this::endIfOver, leftNanos());
     }
 
     private void endIfOver() {
         LossReason reason;
+        boolean endsByItself;
         synchronized (this) {
             if (state != State.HELD) {
                 return;
             }
-            if (held.leftNanos() > 0) {
+            if (leftNanos() > 0) {
                 scheduleEnd();
                 return;
             }
-            reason = held.overdue();
+            reason = overdue();
+            endsByItself = held.hasTimeout();
         }
         lose(reason);
+        if (!endsByItself) {
+            // A server that was only paused would keep the lock for as long as the connection lives.
+            locks.unlockQuietly(key);
+        }
     }
 
     // ------------------------------------------------------------------------------------------ renewals
@@ -179,7 +209,8 @@ final class Holding {
             isRenewing = true;
             timeout = held.wantedTimeout();
             long third = RenewalRule.EVERY_THIRD.interval(held.lockTimeout()).toNanos();
-            deadline = Duration.ofNanos(Math.max(1, Math.min(third, held.leftNanos())));
+            long limit = isPerhapsFree() ? Math.min(third, DOUBT_NANOS) : third;
+            deadline = Duration.ofNanos(Math.max(1, Math.min(limit, leftNanos())));
         }
         // The call has no retries of its own: {@link #renewLater} repeats the renewal while time remains.
         send(new Renewal(Renewal.By.TIMER, timeout), Rpc.renew(key, timeout, Optional.of(deadline), 0));
@@ -234,6 +265,8 @@ final class Holding {
                 confirmed(renewal, Objects.requireNonNull(reply));
             } else if (refused instanceof LdlmException known && known.code() != LdlmException.NO_CODE) {
                 lost = afterRefusal();
+            } else if (renewal.by() == Renewal.By.TIMER && isPerhapsFree() && !isRetriedAtOnce) {
+                lost = LossReason.SESSION_LOST;
             } else if (renewal.by() == Renewal.By.TIMER) {
                 renewLater(refused);
             }
@@ -243,9 +276,15 @@ final class Holding {
         }
     }
 
+    /** Returns whether the server may have freed the lock with its connection, for example when a follower was killed. */
+    private boolean isPerhapsFree() {
+        return isConnectionInDoubt && locks.endsWithConnection(token);
+    }
+
     private void confirmed(Renewal renewal, Reply<LockResponse> reply) {
         connection = connection == NO_CONNECTION ? NO_CONNECTION : reply.connection();
         isConnectionInDoubt = false;
+        isRetriedAtOnce = false;
         held.renewed(renewal, reply.sent());
         scheduleAll();
     }
@@ -258,8 +297,8 @@ final class Holding {
         if (!held.hasTimeout()) {
             return null;
         }
-        if (held.leftNanos() <= 0) {
-            return held.overdue();
+        if (leftNanos() <= 0) {
+            return overdue();
         }
         return isConnectionInDoubt ? LossReason.SESSION_LOST : LossReason.RELEASED;
     }

@@ -29,9 +29,10 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p><b>A lock is lost</b> when the server says that it is not held any more, when its timeout passes without a
  * successful renewal, or when its connection ends (but see {@link LdlmClientBuilder#locksOutliveConnection}). Then its
- * listeners are told, {@link LdlmLock#isLocked} is false, and a warning is logged. When the connection breaks, an
- * original server may grant the lock to another client before this client notices. Only a fencing token protects
- * against that.
+ * listeners are told, {@link LdlmLock#isLocked} is false, and a warning is logged. When the connection breaks, the
+ * server may grant the lock to another client before this client notices. Only a fencing token protects against that.
+ * A lock is also lost when a Claviger server is silent for 30 s, or for 13 s if the lock has no timeout, because another
+ * server may have taken over.
  *
  * <p><b>Failures.</b> If the server refuses a request, the call fails with an {@link LdlmException} that has the
  * server's error code. Such a call is not retried. While the server is unavailable, a call is retried up to

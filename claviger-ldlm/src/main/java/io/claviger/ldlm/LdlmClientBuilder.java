@@ -132,8 +132,8 @@ public final class LdlmClientBuilder {
     /**
      * Sets whether the server runs with {@code no_clear_on_disconnect}, so that locks survive the loss of their
      * connection. The default is {@code false}: locks that are not renewed in the background are lost with their
-     * connection. The setting does not matter for locks that are renewed, because the next renewal shows whether the
-     * server still holds them.
+     * connection. For the other locks, the next renewal shows whether the server still holds them. With a Claviger
+     * server and {@code false}, a lock is also lost if that renewal fails, or if the server is silent for too long.
      */
     public LdlmClientBuilder locksOutliveConnection(boolean outlive) {
         this.locksOutliveConnection = outlive;

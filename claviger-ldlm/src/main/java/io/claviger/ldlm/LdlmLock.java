@@ -50,8 +50,11 @@ public sealed class LdlmLock permits LdlmLockContext {
 
     /**
      * Returns for how long the lock is certainly still held. The time counts from the sending of the last confirmed
-     * request. The result is {@link Long#MAX_VALUE} nanoseconds for a held lock without a lock timeout, and zero for a
-     * lock that is not held.
+     * request. The result is zero for a lock that is not held.
+     *
+     * <p>With a Claviger server, the result is at most 30 s, or 13 s for a lock without a lock timeout. Each response to
+     * the client's probes restarts this time. With an original server, or with
+     * {@link LdlmClientBuilder#locksOutliveConnection}, a lock without a timeout has {@link Long#MAX_VALUE} nanoseconds.
      */
     public final Duration validity() {
         return holding == null ? Duration.ZERO : holding.validity();

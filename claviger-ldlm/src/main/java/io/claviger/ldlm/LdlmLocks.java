@@ -29,6 +29,7 @@ final class LdlmLocks {
     private final LdlmWire wire;
     private final TimeSource time;
     private final LdlmCalls calls;
+    private final Probes probes;
     private final Map<LockKey, Holding> held = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
@@ -37,6 +38,7 @@ final class LdlmLocks {
         this.wire = wire;
         this.time = time;
         this.calls = new LdlmCalls(settings, wire, time);
+        this.probes = new Probes(calls);
         wire.onConnectionEnd(this::connectionEnded);
     }
 
@@ -109,19 +111,25 @@ final class LdlmLocks {
         Holding holding = new Holding(this, key, reply.message().getFencingToken());
         L lock = view.apply(name, holding);
         holding.belongsTo(lock);
-        long third = RenewalRule.EVERY_THIRD.interval(lockTimeout).toNanos();
-        if (lockTimeout.isZero() || reply.sent().elapsedNanos(time) < third) {
+        Duration certain = endsWithConnection(reply.message().getFencingToken())
+                ? HeldTime.silenceLimit(lockTimeout)
+                : lockTimeout;
+        long third = RenewalRule.EVERY_THIRD.interval(certain).toNanos();
+        if (certain.isZero() || reply.sent().elapsedNanos(time) < third) {
             hold(holding, lockTimeout, reply);
             deliver(lock, target);
             return;
         }
         // The request had to wait, so the time of the grant is unknown. After a renewal, the lock timeout counts from
-        // its sending.
-        CompletableFuture<Reply<LockResponse>> renewal = calls.start(renewal(key, lockTimeout));
+        // its sending. A lock without a timeout cannot be renewed, and counts from a probe.
+        boolean renews = !lockTimeout.isZero();
+        CompletableFuture<Reply<LockResponse>> renewal =
+                renews ? calls.start(renewal(key, lockTimeout)) : probes.send();
         renewal.whenComplete((renewed, failure) -> {
-            RuntimeException refused = failure == null ? refusal(renewed.message()) : unwrapped(failure);
+            RuntimeException refused =
+                    failure != null ? unwrapped(failure) : renews ? refusal(renewed.message()) : null;
             if (refused == null) {
-                hold(holding, lockTimeout, renewed);
+                hold(holding, lockTimeout, renews ? renewed : reply);
                 deliver(lock, target);
             } else {
                 unlockQuietly(key);
@@ -263,6 +271,15 @@ final class LdlmLocks {
         return calls;
     }
 
+    Probes probes() {
+        return probes;
+    }
+
+    /** Returns whether a lock with this token is from a Claviger server that frees it when its connection ends. */
+    boolean endsWithConnection(long token) {
+        return token != NO_TOKEN && !settings.locksOutliveConnection();
+    }
+
     LdlmSettings settings() {
         return settings;
     }
@@ -273,6 +290,7 @@ final class LdlmLocks {
 
     void forget(Holding holding) {
         held.remove(holding.key(), holding);
+        probes.forget(holding.key());
     }
 
     // ------------------------------------------------------------------------------------------ end

@@ -30,6 +30,7 @@ class LockTimeoutsTest {
     private final VirtualTime time = new VirtualTime();
     private final ObservedServer server = new ObservedServer(Security.none(), time::nanoTime);
     private final List<LdlmClient> clients = new ArrayList<>();
+    private final List<Probes> probes = new ArrayList<>();
     private final LdlmClient other = connect(builder());
 
     private LdlmClientBuilder builder() {
@@ -38,7 +39,9 @@ class LockTimeoutsTest {
 
     private LdlmClient connect(LdlmClientBuilder builder) {
         LdlmSettings settings = builder.settings();
-        LdlmClient client = new LdlmClient(settings, new LdlmLocks(settings, new GrpcWire(settings), time));
+        LdlmLocks locks = new LdlmLocks(settings, new GrpcWire(settings), time);
+        probes.add(locks.probes());
+        LdlmClient client = new LdlmClient(settings, locks);
         clients.add(client);
         return client;
     }
@@ -48,6 +51,8 @@ class LockTimeoutsTest {
         for (long second = 0; second < length.toSeconds(); second++) {
             time.advance(Duration.ofSeconds(1));
             server.locks();
+            // The network takes real time, which must not look like silence of the server.
+            TestWait.until(() -> probes.stream().noneMatch(Probes::isUnderWay));
         }
     }
 
