@@ -3,6 +3,7 @@ package io.claviger.server;
 import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -52,6 +53,17 @@ class ServerArchitectureTest {
                 .should()
                 .beFreeOfCycles()
                 .ignoreDependency(START, alwaysTrue())
+                .check(SERVER);
+    }
+
+    @Test
+    void onlyTheClusterUsesJRaft() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage(ROOT + ".cluster")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("com.alipay..")
                 .check(SERVER);
     }
 
