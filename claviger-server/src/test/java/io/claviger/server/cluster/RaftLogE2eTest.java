@@ -99,10 +99,7 @@ class RaftLogE2eTest {
         await(c::serves);
         assertThat(b.leaderships).hasValue(0);
         a.disk.repair();
-        await(() -> {
-            c.serves();
-            return c.log().nodes().get(0).entry() == c.log().nodes().get(2).entry() && !a.log().isDiskFull();
-        });
+        awaitEqualLogs(c);
         c.stop();
         await(a::serves);
     }
