@@ -40,6 +40,12 @@ final class JournalContent implements ReplicatedLog.State {
     /** The memory of a recent record without its content. */
     private static final int RECORD_BYTES = 100;
 
+    static {
+        // The generated classes of JRaft are old, and protobuf warns of each. Only members can send them. A node and a
+        // backup both read the journal before they use one.
+        System.setProperty("com.google.protobuf.use_unsafe_pre22_gencode", "true");
+    }
+
     private final long recentLimit;
     private final List<Stored> entries = new ArrayList<>();
     private final NavigableMap<Long, byte[]> recent = new TreeMap<>();

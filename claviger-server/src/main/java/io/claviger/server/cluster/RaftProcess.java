@@ -10,7 +10,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The settings of JRaft that apply to the whole process. They are made before the first class of JRaft is used. */
+/** The settings of JRaft that apply to the whole process. They are made before its first node is created. */
 final class RaftProcess {
     /** JRaft's name of every group. The port keeps the clusters apart. */
     static final String GROUP = "claviger";
@@ -25,8 +25,6 @@ final class RaftProcess {
             return;
         }
         isPrepared = true;
-        // The generated classes of JRaft are old, and protobuf warns of each. Only members can send them.
-        System.setProperty("com.google.protobuf.use_unsafe_pre22_gencode", "true");
         // JRaft's own pool can refuse a task, and then replication stops for ever. This one cannot.
         ThreadPoolsFactory.registerThreadPool(GROUP, (ThreadPoolExecutor)
                 Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-raft-task", true)));

@@ -113,7 +113,8 @@ class SnapshotFilesTest {
     void S12_aFileThatCannotBeSyncedIsNoPartOfASnapshot() throws Exception {
         SnapshotWriter writer = withSnapshot("node", 3).create();
         // This device can be read and written, but has no fsync.
-        Files.createSymbolicLink(Path.of(writer.getPath(), NodeMachine.FILE), Path.of("/dev/null"));
+        Path link = Files.createSymbolicLink(Path.of(writer.getPath(), NodeMachine.FILE), Path.of("/dev/null"));
         assertThat(writer.addFile(NodeMachine.FILE)).isFalse();
+        Files.delete(link);
     }
 }
