@@ -158,7 +158,11 @@ final class VirtualNetwork implements ContractBackend {
             } else {
                 frozenNodes.remove(node);
             }
-            clients.forEach(VirtualClient::resume);
+            for (VirtualClient client : clients) {
+                client.resume();
+                // A frozen client receives its frames when it continues.
+                client.execute(client::resume);
+            }
         });
         settle();
     }
