@@ -26,7 +26,7 @@ public final class Failover {
     /** The ways in which a leader fails, with their limits of rule L7 in {@code docs/SPEC.md}. */
     private enum Failure {
         KILL("kill -9", 3),
-        FREEZE("SIGSTOP", 6);
+        FREEZE("SIGSTOP", 4);
 
         private final String signal;
         private final int limitSeconds;
