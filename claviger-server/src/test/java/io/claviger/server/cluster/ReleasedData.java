@@ -14,8 +14,13 @@ final class ReleasedData {
 
     /** Replaces the content of a folder by a fixture. Its data directories are in {@code data}. */
     static void unpack(String fixture, Path folder) throws IOException, InterruptedException {
+        unpack(RELEASED.resolve(fixture), folder);
+    }
+
+    /** Does the same with the fixture in any directory. */
+    static void unpack(Path fixture, Path folder) throws IOException, InterruptedException {
         FileUtils.cleanDirectory(folder.toFile());
-        String archive = RELEASED.resolve(fixture).resolve("data.tar.xz").toString();
+        String archive = fixture.resolve("data.tar.xz").toString();
         Process tar = new ProcessBuilder(
                         "tar",
                         "-xJf",
