@@ -37,6 +37,7 @@ final class AdminConnection implements Connector.Listener {
 
     private volatile Connector.@Nullable Stream stream;
     private long frames;
+    private List<Response.Node> nodes = List.of();
     private volatile @Nullable Ending ending;
 
     /** Whether this client has closed the connection, or is about to. */
@@ -53,13 +54,21 @@ final class AdminConnection implements Connector.Listener {
         private static final long serialVersionUID = 1L;
         private final transient Ending ending;
 
+        /** The nodes of the cluster, if the server has closed the connection for lack of a leader. */
+        private final transient List<Response.Node> nodes;
+
         EndedException(Ending ending) {
+            this(ending, List.of());
+        }
+
+        EndedException(Ending ending, List<Response.Node> nodes) {
             super(ending.message(), null, false, false);
             this.ending = ending;
+            this.nodes = nodes;
         }
 
         ClavigerException toUser() {
-            return ending.toException();
+            return NodesSeen.attach(ending.toException(), nodes);
         }
     }
 
@@ -74,8 +83,10 @@ final class AdminConnection implements Connector.Listener {
         long timeout = settings.connectTimeout().toNanos();
         long attempt = settings.attemptNanos();
         long pause = FIRST_PAUSE_MILLIS;
+        LastErrors errors = new LastErrors(settings.servers());
+        Ending last = new Ending(false, "no server is named");
+        List<Response.Node> nodes = List.of();
         while (true) {
-            EndedException last = new EndedException(new Ending(false, "no server is named"));
             for (ServerAddress server : settings.servers()) {
                 try {
                     return open(connector, server, settings, Math.min(timeout, attempt));
@@ -83,11 +94,12 @@ final class AdminConnection implements Connector.Listener {
                     if (failed.ending.refused()) {
                         throw failed.toUser();
                     }
-                    last = failed;
+                    last = errors.add(server, failed.ending);
+                    nodes = failed.nodes.isEmpty() ? nodes : failed.nodes;
                 }
             }
             if (System.nanoTime() - begun + TimeUnit.MILLISECONDS.toNanos(pause) >= timeout) {
-                throw last.ending.toTimeout();
+                throw NodesSeen.attach(last.toTimeout(), nodes);
             }
             pause(pause);
             pause = Math.min(LAST_PAUSE_MILLIS, 2 * pause);
@@ -202,6 +214,8 @@ final class AdminConnection implements Connector.Listener {
                 asked.complete(response);
             } else if (response instanceof Response.Accepted) {
                 accepted.complete(response);
+            } else if (response instanceof Response.Nodes seen) {
+                nodes = seen.nodes();
             } else if (response instanceof Response.Closed closed) {
                 ended(new Ending(closed.refused(), server + ": " + closed.reason(), ConnectionErrors.reasonOf(closed)));
             }
@@ -214,7 +228,7 @@ final class AdminConnection implements Connector.Listener {
             return;
         }
         ending = why;
-        EndedException failure = new EndedException(why);
+        EndedException failure = new EndedException(why, nodes);
         accepted.completeExceptionally(failure);
         List<CompletableFuture<Response>> unanswered = List.copyOf(pending.values());
         pending.clear();

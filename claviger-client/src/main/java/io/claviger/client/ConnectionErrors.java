@@ -38,13 +38,17 @@ final class ConnectionErrors {
         if (failed instanceof ConnectException) {
             return new Ending(
                     false,
-                    server + " refuses connections. Is the server running? Start one with: claviger serve",
+                    refuses(server) + ". Is the server running? Start one with: claviger serve",
                     ConnectFailure.CONNECTION_REFUSED);
         }
         if (server.socket().filter(Files::notExists).isPresent()) {
             return new Ending(false, server + " does not exist. A server prints the path of its socket when it starts");
         }
         return broken(server, failed);
+    }
+
+    static String refuses(ServerAddress server) {
+        return server + " refuses connections";
     }
 
     static Ending broken(ServerAddress server, Throwable failed) {

@@ -85,6 +85,8 @@ final class Reconnection {
     /** All fields below are guarded by this. */
     private final ServerChoice servers;
 
+    private final LastErrors errors;
+    private @Nullable ServerAddress tried;
     private SendTime begun;
 
     private TimeSource.@Nullable Timer timer;
@@ -107,6 +109,7 @@ final class Reconnection {
     Reconnection(ClientSettings settings, TimeSource time, Executor loop, Target target) {
         this.target = target;
         this.servers = new ServerChoice(settings.servers(), time);
+        this.errors = new LastErrors(settings.servers());
         this.time = time;
         this.loop = loop;
         this.timeoutNanos = settings.connectTimeout().toNanos();
@@ -133,6 +136,7 @@ final class Reconnection {
     void succeeded() {
         synchronized (this) {
             failures = 0;
+            errors.clear();
             accepted = true;
             servers.accepted();
             trouble = NO_RESPONSE;
@@ -154,11 +158,13 @@ final class Reconnection {
     /** Handles a connection that ended or was never established, and plans the next attempt. */
     void failed(Ending ending) {
         long delay;
+        Ending ofAll;
         boolean first = !opened.isDone();
         boolean awaited = target.isAwaited();
         synchronized (this) {
             lost = accepted ? SendTime.now(time) : lost;
-            trouble = new Ending(false, ending.message(), ending.reason(), ending.full());
+            ofAll = tried == null ? ending : errors.add(tried, ending);
+            trouble = new Ending(false, ofAll.message(), ofAll.reason(), ofAll.full());
             cancelTimer();
             failures++;
             delay = failures % servers.size() != 0 ? 0 : delayNanos(round(awaited));
@@ -166,9 +172,9 @@ final class Reconnection {
         if (ending.refused() && (first || !target.isAlive())) {
             giveUp(ending.toException());
         } else if (first && leftNanos() <= delay) {
-            giveUp(ending.toTimeout());
+            giveUp(ofAll.toTimeout());
         } else {
-            target.failStale(timeoutNanos, ending.trouble());
+            target.failStale(timeoutNanos, ofAll.trouble());
             setTimer(this::attempt, delay);
         }
     }
@@ -212,10 +218,11 @@ final class Reconnection {
             }
             limit = opened.isDone() ? attemptNanos : Math.min(attemptNanos, Math.max(1, leftNanos()));
             server = servers.next();
+            tried = server;
             accepted = false;
             // The last attempt may be too short for a response. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();
-            silence = cutShort ? trouble : new Ending(false, server + " does not answer");
+            silence = cutShort ? errors.last(server).orElse(trouble) : new Ending(false, server + " does not answer");
             trouble = opened.isDone() ? trouble : silence;
             number = ++attempts;
         }

@@ -350,6 +350,16 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     /**
+     * Returns the nodes of a cluster that could not be asked, as one of its nodes without a leader sees them. Does not block.
+     *
+     * @param failure thrown by {@link RemoteConfig#connectAdmin()}, or by a method of this class
+     * @return empty if no such node has answered
+     */
+    public static List<Node> nodesOf(UnavailableException failure) {
+        return nodes(NodesSeen.of(failure));
+    }
+
+    /**
      * Adds a member to the cluster: a new node, or one whose data directory is new. Returns when the node has all data.
      *
      * @param address its address for the other nodes; empty if it has the address of the member with the same name
@@ -377,7 +387,11 @@ public final class RemoteAdmin implements AutoCloseable {
         if (!answer.problem().isEmpty()) {
             throw new RejectedException(answer.problem());
         }
-        return answer.nodes().stream()
+        return nodes(answer.nodes());
+    }
+
+    private static List<Node> nodes(List<Response.Node> nodes) {
+        return nodes.stream()
                 .map(each -> new Node(each.name(), each.address(), each.state()))
                 .toList();
     }

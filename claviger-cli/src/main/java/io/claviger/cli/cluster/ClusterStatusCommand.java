@@ -10,7 +10,9 @@ import java.util.List;
 @Command(
         name = "status",
         header = {"Show the nodes of the cluster, and which one is the leader.", ""},
-        usage = "claviger cluster status [options]")
+        usage = "claviger cluster status [options]",
+        description =
+                "Without a leader, it shows the nodes as a running one sees them, says why, and ends with status 125.")
 final class ClusterStatusCommand extends NodesCommand {
     ClusterStatusCommand(CliContext context) {
         super(context);

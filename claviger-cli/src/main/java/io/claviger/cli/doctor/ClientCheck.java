@@ -3,6 +3,7 @@ package io.claviger.cli.doctor;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.CliContext;
@@ -35,6 +36,8 @@ final class ClientCheck {
 
     private static final long CHANGE_OF_LEADER_MILLIS = 3_000;
 
+    private static final Set<String> HEALTHY = Set.of("leads", "follows");
+
     private final Findings findings;
     private final CliContext context;
     private final Connection connection;
@@ -60,7 +63,22 @@ final class ClientCheck {
             isReached |= answers(server, one, isCluster);
         }
         if (isReached) {
+            checkNodes(config);
             takeLock(Optional.of(config));
+        }
+    }
+
+    /** Finds the members of a cluster that the URL does not name, and those that answer but confirm no changes. */
+    private void checkNodes(RemoteConfig config) {
+        try (RemoteAdmin admin = config.connectAdmin()) {
+            admin.nodes().stream()
+                    .filter(node -> !HEALTHY.contains(node.state()))
+                    .forEach(node ->
+                            findings.fault("The node " + node.name() + " at " + node.address() + ": " + node.state()));
+        } catch (RejectedException singleServer) {
+            // There are no nodes.
+        } catch (ClavigerException failed) {
+            findings.fault(String.valueOf(failed.getMessage()));
         }
     }
 
@@ -90,7 +108,14 @@ final class ClientCheck {
             }
             return true;
         } catch (ClavigerException | IllegalArgumentException failed) {
-            findings.fault(failed.getMessage() + remedy(ConnectFailure.of(failed)));
+            if (failed instanceof UnavailableException outage
+                    && !RemoteAdmin.nodesOf(outage).isEmpty()) {
+                findings.fault(failed.getMessage() + ". See: claviger cluster status");
+            } else if (isNode && ConnectFailure.of(failed) == ConnectFailure.CONNECTION_REFUSED) {
+                findings.fault("The node " + server + " refuses connections. Start it with its --node and --cluster");
+            } else {
+                findings.fault(failed.getMessage() + remedy(ConnectFailure.of(failed)));
+            }
             return false;
         }
     }
@@ -110,7 +135,9 @@ final class ClientCheck {
         try (RemoteAdmin admin = config.connectAdmin()) {
             return admin.status();
         } catch (UnavailableException failed) {
-            if (!isNode) {
+            if (!isNode
+                    || ConnectFailure.of(failed) == ConnectFailure.CONNECTION_REFUSED
+                    || !RemoteAdmin.nodesOf(failed).isEmpty()) {
                 throw failed;
             }
             Thread.sleep(CHANGE_OF_LEADER_MILLIS);
@@ -118,7 +145,7 @@ final class ClientCheck {
         }
     }
 
-    /** Takes a lock, since a cluster without a majority answers, but grants none. */
+    /** Takes a lock, since a full server answers, but grants none. */
     private void takeLock(Optional<RemoteConfig> server) throws InterruptedException {
         long start = System.currentTimeMillis();
         try (LockClient client = context.opener().open(connection)) {

@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -28,6 +29,11 @@ final class ServerCheck {
     private static final long LEAST_DISK_BYTES = 1L << 30;
 
     private static final int CONNECT_MILLIS = 3_000;
+
+    /** Extended key usages (RFC 5280). */
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+
+    private static final String ANY_USAGE = "2.5.29.37.0";
 
     private final Findings findings;
     private final ServerConfig config;
@@ -70,11 +76,24 @@ final class ServerCheck {
             if (authority.isPresent() && !isSigned(own, authority.get())) {
                 findings.fault("The certificate " + certificate.get() + " is not signed by " + authority.get()
                         + ", so the other nodes refuse it. Set node-ca to the CA that has signed it.");
+            } else if (authority.isPresent() && !allowsClient(own)) {
+                findings.fault(
+                        "The certificate " + certificate.get() + " is for servers only, so the other nodes refuse"
+                                + " its connections. Use one with extendedKeyUsage=serverAuth,clientAuth.");
             } else if (isGood) {
                 findings.ok("The certificate of the server on this host is valid");
             }
         } catch (BadSecurityFileException unusable) {
             findings.fault(unusable.getMessage() + ". Correct the file, or its name in the configuration.");
+        }
+    }
+
+    private static boolean allowsClient(X509Certificate certificate) {
+        try {
+            List<String> usages = certificate.getExtendedKeyUsage();
+            return usages == null || usages.contains(CLIENT_AUTH) || usages.contains(ANY_USAGE);
+        } catch (CertificateParsingException unreadable) {
+            return false;
         }
     }
 

@@ -1,0 +1,56 @@
+package io.claviger.client;
+
+import io.claviger.ServerAddress;
+import io.claviger.client.Connector.Ending;
+import io.claviger.internal.ConnectFailure;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Keeps why the last attempt at each server has failed, so that an error names all of them. Not thread-safe. */
+final class LastErrors {
+    private final boolean isCluster;
+    private final Map<ServerAddress, Ending> byServer = new LinkedHashMap<>();
+
+    LastErrors(List<ServerAddress> servers) {
+        this.isCluster = servers.size() > 1;
+    }
+
+    /** Notes a failed attempt, and returns the ending that describes all servers. A refusal stands for itself. */
+    Ending add(ServerAddress server, Ending ending) {
+        if (!isCluster || ending.refused()) {
+            return ending;
+        }
+        byServer.put(server, named(server, ending));
+        // A node that runs knows more about the cluster than one that does not.
+        List<Ending> all = byServer.values().stream()
+                .sorted(Comparator.comparing((Ending each) -> each.reason() == ConnectFailure.CONNECTION_REFUSED))
+                .toList();
+        String message = all.stream().map(Ending::message).collect(Collectors.joining("; "));
+        return new Ending(false, message, all.get(0).reason(), all.stream().anyMatch(Ending::full));
+    }
+
+    private static Ending named(ServerAddress server, Ending ending) {
+        String message = ending.message();
+        if (ending.reason() == ConnectFailure.CONNECTION_REFUSED) {
+            // Without the advice to start a server, which is wrong for a node.
+            message = ConnectionErrors.refuses(server);
+        } else if (!message.startsWith(server.toString())) {
+            message = server + ": " + message;
+        }
+        return new Ending(false, message, ending.reason(), ending.full());
+    }
+
+    /** Returns why the last attempt at one of several servers has failed. */
+    Optional<Ending> last(ServerAddress server) {
+        return Optional.ofNullable(byServer.get(server));
+    }
+
+    /** Forgets all failures, because a server has answered. */
+    void clear() {
+        byServer.clear();
+    }
+}
