@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.claviger.server.history.History;
 import io.claviger.server.history.HistoryTask;
+import io.claviger.server.history.SharedHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ class HistoryWarningTest {
 
     private void read(Path folder, String lines) throws IOException {
         Files.writeString(folder.resolve("history.jsonl"), lines);
-        HistoryTask.start(history, Optional.of(folder), question -> Optional.empty())
+        HistoryTask.start(history, Optional.of(folder), SharedHistory.Nodes.NONE)
                 .close();
     }
 
@@ -73,7 +74,9 @@ class HistoryWarningTest {
 
     @Test
     void anUnreadableEventOfAnotherNodeCausesAWarning() {
+        HistoryTask task = HistoryTask.start(history, Optional.empty(), SharedHistory.Nodes.NONE);
         history.exchange("0\n" + OF_A_NEWER_VERSION + EVENT);
+        task.close();
         assertThat(warnings()).singleElement().asString().startsWith("Cannot read the events of another node (line 1)");
         assertThat(history.newest("", 0, 10)).hasSize(1);
     }

@@ -165,7 +165,7 @@ public final class ClavigerServer implements AutoCloseable {
         guard.password().ifPresent(check -> check.onWrong(address -> history.refused(Network.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
         history.started(node, "version " + Version.read() + ", " + Fronts.durability(config));
-        historyTask = HistoryTask.start(history, config.dataDirectory(), service::askLeader);
+        historyTask = HistoryTask.start(history, config.dataDirectory(), service.nodes());
     }
 
     private static void halt(Throwable cause) {
@@ -208,8 +208,11 @@ public final class ClavigerServer implements AutoCloseable {
     @Override
     public void close() {
         if (closing.compareAndSet(false, true)) {
-            service.close(CLOSE_STEP_MILLIS);
             HistoryTask task = historyTask;
+            if (task != null) {
+                task.share();
+            }
+            service.close(CLOSE_STEP_MILLIS);
             if (task != null) {
                 task.close();
             }

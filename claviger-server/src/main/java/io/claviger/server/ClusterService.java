@@ -5,9 +5,11 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
 import io.claviger.server.cluster.Relay;
 import io.claviger.server.history.History;
+import io.claviger.server.history.SharedHistory;
 import io.claviger.server.net.Front;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.OutageSequencer;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
@@ -15,22 +17,26 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The service of a node of a cluster. While this node leads, its fronts answer the clients. Otherwise, a {@link Relay}
  * in the place of each front passes the clients on to the leader. Both listen on the same addresses, one after the
- * other.
+ * other. Without a leader, the relays pass the clients on to {@link OutageFronts}.
  */
 final class ClusterService implements Service, ClusterNode.Roles {
     private static final long STEP_MILLIS = 500;
+
+    /** The name under which {@link #ports} has the key for relays. */
+    private static final String KEY = "key";
 
     private final ClusterConfig cluster;
     private final Guard guard;
@@ -39,9 +45,11 @@ final class ClusterService implements Service, ClusterNode.Roles {
     private final Runnable shutdown;
     private final History history;
     private final Consumer<Throwable> halt;
+    private final String key;
+    private final OutageFronts outage;
     private ServerConfig config;
     private @Nullable ClusterNode node;
-    private @Nullable Fronts leading;
+    private volatile @Nullable Fronts leading;
     private List<Relay> relays = List.of();
     private volatile List<Front> current = List.of();
     private boolean closed;
@@ -70,6 +78,31 @@ final class ClusterService implements Service, ClusterNode.Roles {
         this.shutdown = shutdown;
         this.history = history;
         this.halt = halt;
+        this.key = guard.acceptRelays().key();
+        this.outage = new OutageFronts(this::outageFronts, key);
+    }
+
+    private Fronts outageFronts() {
+        ClusterNode member;
+        ServerConfig free;
+        synchronized (this) {
+            member = Objects.requireNonNull(node, "this node has not started");
+            free = config.withPorts(freePort(config.text()), freePort(config.grpc()), freePort(config.http()));
+        }
+        member.control().refresh().toCompletableFuture().join();
+        return new Fronts(
+                free,
+                guard,
+                loops,
+                machineLoop,
+                new OutageSequencer(member::outage),
+                shutdown,
+                history,
+                member.control());
+    }
+
+    private static int freePort(ListenAddress front) {
+        return front.isOpen() ? 0 : ServerConfig.OFF;
     }
 
     @Override
@@ -103,7 +136,8 @@ final class ClusterService implements Service, ClusterNode.Roles {
                 Fronts.listen(
                         front.getKey(),
                         front.getValue(),
-                        address -> opened.add(new Relay(front.getKey(), guard, Transport.bootstrap(loops), address)));
+                        address -> opened.add(
+                                new Relay(front.getKey(), guard, Transport.bootstrap(loops), address, outage)));
             }
         }
         current = List.copyOf(opened);
@@ -129,7 +163,7 @@ final class ClusterService implements Service, ClusterNode.Roles {
                         + (front.address().getAddress().isAnyLocalAddress()
                                 ? new ServerAddress(host, front.address().getPort()).toString()
                                 : FrontAddress.text(front.address())))
-                .collect(Collectors.joining(","));
+                .collect(Collectors.joining(",", "", "," + KEY + "=" + key));
     }
 
     // ------------------------------------------------------------------------------------------ roles
@@ -142,6 +176,7 @@ final class ClusterService implements Service, ClusterNode.Roles {
         history.elected(cluster.node());
         relays.forEach(relay -> relay.close(STEP_MILLIS));
         relays = List.of();
+        var unused = outage.end();
         Fronts fronts = new Fronts(config, guard, loops, machineLoop, sequencer, shutdown, history, control);
         leading = fronts;
         current = fronts.fronts();
@@ -168,18 +203,48 @@ final class ClusterService implements Service, ClusterNode.Roles {
                 halt.accept(taken);
             }
         }
-        Map<String, InetSocketAddress> addresses = parse(leader);
-        relays.forEach(relay -> relay.leadTo(addresses.get(relay.name())));
+        Map<String, String> ports = parse(leader);
+        relays.forEach(relay -> relay.leadTo(target(ports, relay)));
+        if (!leader.isEmpty()) {
+            var unused = outage.end();
+        }
     }
 
-    private static Map<String, InetSocketAddress> parse(String ports) {
-        Map<String, InetSocketAddress> addresses = new HashMap<>();
-        for (String port : ports.isEmpty() ? new String[0] : ports.split(",", -1)) {
-            int equals = port.indexOf('=');
-            ServerAddress address = ServerAddress.parse(port.substring(equals + 1));
-            addresses.put(port.substring(0, equals), new InetSocketAddress(address.host(), address.port()));
+    private static Map<String, String> parse(String ports) {
+        return Stream.of(ports.split(",", -1))
+                .filter(port -> !port.isEmpty())
+                .map(port -> port.split("=", 2))
+                .collect(Collectors.toMap(port -> port[0], port -> port[1]));
+    }
+
+    private Relay.@Nullable Target target(Map<String, String> ports, Relay relay) {
+        String port = ports.get(relay.name());
+        if (port == null) {
+            return null;
         }
-        return addresses;
+        ServerAddress named = ServerAddress.parse(port);
+        InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
+        String leaderKey = Objects.requireNonNull(ports.get(KEY));
+        boolean isOfOtherHost = isLoopback(address)
+                && !isLoopback(new InetSocketAddress(cluster.address().host(), 0));
+        if (!isOfOtherHost && !relay.isOwn(address)) {
+            return new Relay.Target(address, leaderKey);
+        }
+        ClusterNode member = Objects.requireNonNull(node);
+        return new Relay.Target(address, leaderKey, Optional.of(() -> member.tunnel(relay.name())));
+    }
+
+    private static boolean isLoopback(InetSocketAddress address) {
+        return !address.isUnresolved() && address.getAddress().isLoopbackAddress();
+    }
+
+    @Override
+    public Optional<InetSocketAddress> front(String name) {
+        return Stream.ofNullable(leading)
+                .flatMap(fronts -> fronts.fronts().stream())
+                .filter(front -> front.name().equals(name))
+                .map(Front::address)
+                .findFirst();
     }
 
     // ------------------------------------------------------------------------------------------ other calls
@@ -195,12 +260,8 @@ final class ClusterService implements Service, ClusterNode.Roles {
     }
 
     @Override
-    public Optional<String> askLeader(Supplier<String> events) throws IOException {
-        ClusterNode member;
-        synchronized (this) {
-            member = node;
-        }
-        return member == null ? Optional.empty() : member.askLeader(events);
+    public synchronized SharedHistory.Nodes nodes() {
+        return Objects.requireNonNull(node);
     }
 
     @Override
@@ -219,5 +280,8 @@ final class ClusterService implements Service, ClusterNode.Roles {
         if (member != null) {
             member.close();
         }
+        outage.close()
+                .completeOnTimeout(null, stepMillis, TimeUnit.MILLISECONDS)
+                .join();
     }
 }

@@ -74,7 +74,9 @@ final class Fronts implements Service {
         this.guard = guard;
         this.loops = loops;
         this.machineLoop = machineLoop;
-        boolean confirms = config.console() && config.dataDirectory().isPresent();
+        boolean confirms = config.console()
+                && config.dataDirectory().isPresent()
+                && sequencer.outage().isEmpty();
         this.sequencer = confirms ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
@@ -132,7 +134,7 @@ final class Fronts implements Service {
 
     private void openSocket() throws ServerStartException {
         SocketConfig wanted = config.socket().orElse(null);
-        if (wanted == null) {
+        if (wanted == null || sequencer.outage().isPresent()) {
             return;
         }
         try {

@@ -3,6 +3,7 @@ package io.claviger.server.admin;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -27,6 +28,28 @@ public interface ClusterControl {
 
     /** Returns the nodes as the leader knows them, without asking them; empty without a cluster. */
     List<Node> nodes();
+
+    /** Asks the nodes about themselves. The stage completes when all have answered, or after half a second. */
+    default CompletionStage<Void> refresh() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Returns the nodes with the states that their last answers show. */
+    default List<Response.Node> states() {
+        return List.of();
+    }
+
+    /** Returns the last answer of a node; empty if it has not answered the last question. */
+    default Optional<Vitals> vitals(String node) {
+        return Optional.empty();
+    }
+
+    /**
+     * The facts that only a node itself knows.
+     *
+     * @param diskNanos how long its recent writes to the log took; 0 if there were none
+     */
+    record Vitals(long uptimeNanos, long diskNanos, boolean diskFull) {}
 
     /**
      * A node of the cluster.

@@ -12,6 +12,7 @@ import io.claviger.server.admin.PrometheusPage.State;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.HistoryEvent;
+import io.claviger.wire.Response;
 import io.claviger.wire.Shortage;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -300,8 +301,24 @@ public final class Console {
      * Returns facts about the server itself, and about the nodes of its cluster.
      *
      * @param ratesAfter only rates after this time, in milliseconds since 1970
+     * @param threads describes the server
      */
-    public Object server(long ratesAfter) {
+    public CompletionStage<Object> server(long ratesAfter, Executor threads) {
+        if (server.cluster().nodes().isEmpty()) {
+            return CompletableFuture.completedFuture(server(ratesAfter));
+        }
+        // The query fails if this node has lost its majority, and does not know it yet.
+        return shortages().thenCombineAsync(server.cluster().refresh(), (full, asked) -> server(ratesAfter), threads);
+    }
+
+    /** Returns the nodes of the cluster with their states, as {@code claviger cluster status} shows them. */
+    public List<Response.Node> nodeStates() {
+        return server.cluster().states();
+    }
+
+    private Object server(long ratesAfter) {
+        List<ClusterControl.Node> nodes = server.cluster().nodes();
+        long newest = nodes.stream().mapToLong(ClusterControl.Node::entry).max().orElse(0);
         Runtime runtime = Runtime.getRuntime();
         return new Views.Server(
                 System.currentTimeMillis(),
@@ -316,7 +333,10 @@ public final class Console {
                         .toList(),
                 runtime.totalMemory() - runtime.freeMemory(),
                 runtime.maxMemory(),
-                server.cluster().nodes().stream().map(Views.Node::of).toList(),
+                nodes.stream()
+                        .map(node ->
+                                Views.Node.of(node, newest, server.cluster().vitals(node.name())))
+                        .toList(),
                 server.history().newest("", Console::isAboutServers, 0, MAX_STARTS).stream()
                         .map(Views.Happened::of)
                         .toList(),

@@ -11,6 +11,7 @@ import io.claviger.server.metrics.LockRates;
 import io.claviger.wire.HistoryEvent;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -187,15 +188,31 @@ final class Views {
             List<Happened> events,
             List<LockRates.Second> rates) {}
 
-    record Node(String name, String address, boolean leads, boolean answers, double silentSeconds, long entry) {
-        static Node of(ClusterControl.Node node) {
+    record Node(
+            String name,
+            String address,
+            boolean leads,
+            boolean answers,
+            double silentSeconds,
+            long entry,
+            long lagEntries,
+            @Nullable Double uptimeSeconds,
+            @Nullable Double diskSeconds,
+            @Nullable Boolean diskFull) {
+        static Node of(ClusterControl.Node node, long newestEntry, Optional<ClusterControl.Vitals> vitals) {
             return new Node(
                     node.name(),
                     node.address(),
                     node.leads(),
                     node.answers(),
                     node.silentMillis() / MILLIS_PER_SECOND,
-                    node.entry());
+                    node.entry(),
+                    newestEntry - node.entry(),
+                    vitals.map(told -> told.uptimeNanos() / NANOS_PER_SECOND).orElse(null),
+                    vitals.filter(told -> told.diskNanos() > 0)
+                            .map(told -> told.diskNanos() / NANOS_PER_SECOND)
+                            .orElse(null),
+                    vitals.map(ClusterControl.Vitals::diskFull).orElse(null));
         }
     }
 

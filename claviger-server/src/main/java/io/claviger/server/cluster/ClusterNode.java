@@ -1,19 +1,26 @@
 package io.claviger.server.cluster;
 
+import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.admin.ClusterControl.Vitals;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
+import io.claviger.server.history.SharedHistory;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.sequencer.Sequencer;
+import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -29,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>{@link Membership} decides to which cluster it belongs. Everything that follows from an election runs on one
  * thread, in the order of the elections.
  */
-public final class ClusterNode implements Closeable {
+public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private static final long RETRY_MILLIS = 300;
     private static final long WATCH_MILLIS = 500;
 
@@ -39,6 +46,8 @@ public final class ClusterNode implements Closeable {
     /** A node that has not heard from the leader for this long closes the connections to it. */
     private static final long SILENCE_MILLIS = 2_000;
 
+    private static final String EVENTS = "events ";
+    private static final int EVENTS_SECONDS = 5;
     private static final long CLOSE_SECONDS = 5;
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
 
@@ -50,6 +59,9 @@ public final class ClusterNode implements Closeable {
     private final LoggedState state;
     private final Membership membership;
     private final RaftLog entries;
+    private final NodeSurvey survey;
+    private final Tunnels tunnels;
+    private final long startedNanos = System.nanoTime();
     private final ScheduledExecutorService turns =
             Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "claviger-cluster"));
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
@@ -72,6 +84,9 @@ public final class ClusterNode implements Closeable {
          * @param leader the addresses of the leader for clients, as {@code ports} describes them; empty if it is unknown
          */
         void follow(String leader);
+
+        /** Returns the address of a front while this server leads. Any thread may call this, and it must not block. */
+        Optional<InetSocketAddress> front(String name);
     }
 
     /**
@@ -106,8 +121,10 @@ public final class ClusterNode implements Closeable {
         // The log reports elections as soon as it is open, but this object is not complete yet.
         turns.execute(complete::join);
         try {
-            this.membership = new Membership(config, directory, ports, history, state, new Changes());
+            this.membership = new Membership(config, directory, ports, this::answer, state, new Changes());
             this.entries = membership.log();
+            this.survey = new NodeSurvey(config, membership, this::report);
+            this.tunnels = new Tunnels(entries.port(), roles::front);
             turns.execute(this::createClusterIfDue);
             turns.scheduleWithFixedDelay(guarded(this::watch), WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
             complete.complete(null);
@@ -177,7 +194,7 @@ public final class ClusterNode implements Closeable {
             }
             entries.settle();
             log.info("This node leads the cluster");
-            roles.lead(Recovery.lead(machineLoop, entries, state, keptLease, history), membership);
+            roles.lead(Recovery.lead(machineLoop, entries, state, keptLease, history), survey);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
             entries.passLeadershipOn();
@@ -219,17 +236,55 @@ public final class ClusterNode implements Closeable {
                 .orElseThrow(() -> new IOException("the leader " + peer + " is not a member"));
     }
 
-    /**
-     * Exchanges events with the leader, see {@link History#exchange}. <b>Blocks</b> for 2 seconds at most.
-     *
-     * @return the answer; empty if this node leads, or knows no leader
-     * @throws IOException if the leader does not answer
-     */
-    public Optional<String> askLeader(Supplier<String> events) throws IOException {
-        String leader = entries.leader();
-        return leader.isEmpty() || leader.equals(directory.peer())
-                ? Optional.empty()
-                : Optional.of(membership.exchange(member(leader).address(), events.get()));
+    /** Answers the questions of other nodes that are not about the members. */
+    private String answer(String question) {
+        complete.join();
+        if (question.equals(NodeSurvey.QUESTION)) {
+            return report().encode();
+        }
+        return question.startsWith(EVENTS)
+                ? history.exchange(question.substring(EVENTS.length()))
+                : "a node of another version asks";
+    }
+
+    private NodeReport report() {
+        Vitals vitals = new Vitals(System.nanoTime() - startedNanos, entries.diskNanos(), entries.isDiskFull());
+        return new NodeReport(
+                membership.card(), entries.silentMillis() > SILENCE_MILLIS ? "" : entries.leader(), vitals);
+    }
+
+    /** Connects to a front of the leader through its port for nodes. */
+    public CompletionStage<Channel> tunnel(String front) {
+        try {
+            return tunnels.open(member(entries.leader()).address(), front);
+        } catch (IOException noLeader) {
+            return CompletableFuture.failedFuture(noLeader);
+        }
+    }
+
+    /** Returns what this node knows about the nodes of its cluster, also without a leader. */
+    public ClusterControl control() {
+        return survey;
+    }
+
+    /** Returns why this node serves no client, as one line. Never blocks. */
+    public String outage() {
+        return survey.outage();
+    }
+
+    @Override
+    public List<ServerAddress> others() {
+        return survey.others();
+    }
+
+    @Override
+    public String leader() {
+        return entries.leader();
+    }
+
+    @Override
+    public String send(ServerAddress node, String message) throws IOException {
+        return entries.ask(node, EVENTS + message, EVENTS_SECONDS);
     }
 
     /**
@@ -251,6 +306,8 @@ public final class ClusterNode implements Closeable {
             membership.explainMissingLeader();
         }
         if (leader.isEmpty() || entries.silentMillis() > SILENCE_MILLIS) {
+            // Keeps the explanation for clients up to date.
+            survey.refresh();
             if (!followed.isEmpty()) {
                 log.warn("This node does not hear from the leader");
                 followed = "";

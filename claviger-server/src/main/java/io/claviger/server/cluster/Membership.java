@@ -2,17 +2,14 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.NextStep.Other;
 import io.claviger.server.cluster.NextStep.State;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
-import io.claviger.server.history.History;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.security.RareMessage;
 import io.claviger.wire.Request;
-import io.claviger.wire.Response;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,11 +21,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * its own, and then adds the others. So there is no moment at which two nodes could both serve clients. A node belongs
  * to one cluster for ever.
  */
-final class Membership implements ClusterControl {
+final class Membership {
     /** After this many attempts without an invitation, a new node logs that an administrator must add it. */
     private static final int PATIENCE = 10;
 
@@ -54,7 +51,6 @@ final class Membership implements ClusterControl {
 
     private static final String CARD = "card";
     private static final String JOIN = "join ";
-    private static final String EVENTS = "events ";
     private static final String STANDING = "standing ";
     private static final String OK = "ok";
     private static final Logger log = LoggerFactory.getLogger(Membership.class);
@@ -62,7 +58,7 @@ final class Membership implements ClusterControl {
     private final ClusterConfig config;
     private final ClusterDirectory directory;
     private final Supplier<String> ports;
-    private final History history;
+    private final UnaryOperator<String> otherAnswers;
     private final LoggedState state;
     private final RaftLog entries;
 
@@ -84,21 +80,21 @@ final class Membership implements ClusterControl {
      * Opens the log of this node, and continues with its cluster if it belongs to one.
      *
      * @param ports returns this server's addresses for clients
-     * @param history exchanges its events with those of the other nodes
+     * @param otherAnswers answers the questions of other nodes that are not about the members
      * @throws IOException if the log cannot be used, or the port for other nodes is in use
      */
     Membership(
             ClusterConfig config,
             ClusterDirectory directory,
             Supplier<String> ports,
-            History history,
+            UnaryOperator<String> otherAnswers,
             LoggedState state,
             RaftLog.Elections elections)
             throws IOException {
         this.config = config;
         this.directory = directory;
         this.ports = ports;
-        this.history = history;
+        this.otherAnswers = otherAnswers;
         this.state = state;
         this.entries = new RaftLog(
                 directory.log(), directory.peer(), config.address(), tls(config), this::answer, state, elections);
@@ -152,7 +148,7 @@ final class Membership implements ClusterControl {
 
     // ------------------------------------------------------------------------------------------ questions
 
-    private Card card() {
+    Card card() {
         try {
             String group = directory.group().map(UUID::toString).orElse("");
             boolean hasData = group.isEmpty() && directory.hasDataOfOneServer();
@@ -175,11 +171,6 @@ final class Membership implements ClusterControl {
         return Card.decode(entries.ask(node, CARD, ANSWER_SECONDS));
     }
 
-    /** Exchanges events with a node, see {@link History#exchange}. <b>Blocks</b> for 2 seconds at most. */
-    String exchange(ServerAddress node, String events) throws IOException {
-        return entries.ask(node, EVENTS + events, ANSWER_SECONDS);
-    }
-
     private String answer(String question) {
         ready.join();
         if (question.equals(CARD)) {
@@ -188,15 +179,12 @@ final class Membership implements ClusterControl {
         if (question.startsWith(JOIN)) {
             return join(UUID.fromString(question.substring(JOIN.length())));
         }
-        if (question.startsWith(EVENTS)) {
-            return history.exchange(question.substring(EVENTS.length()));
-        }
         if (question.startsWith(STANDING)) {
             return standing(question.substring(STANDING.length())).name();
         }
         Moves search = moves;
         return (search == null ? Optional.<String>empty() : search.answer(question))
-                .orElse("a node of another version asks");
+                .orElseGet(() -> otherAnswers.apply(question));
     }
 
     /** Returns what another node should know about this one when it finds no leader. */
@@ -354,39 +342,6 @@ final class Membership implements ClusterControl {
 
     // ------------------------------------------------------------------------------------------ members
 
-    /** Answers an administrator who asks for the nodes, or changes them. */
-    @Override
-    public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    String problem = manage(request);
-                    List<Response.Node> nodes =
-                            entries.members().stream().map(this::shown).toList();
-                    return new Response.Nodes(request.sequence(), nodes, problem);
-                },
-                task -> new Thread(task, "claviger-members").start());
-    }
-
-    @Override
-    public List<Node> nodes() {
-        return entries.nodes();
-    }
-
-    private Response.Node shown(Member member) {
-        String role = member.peer().equals(entries.leader()) ? "leads" : "follows";
-        try {
-            Card card = ask(member.address());
-            if (card.isInGroup() && !isInThisCluster(card)) {
-                role = "belongs to another cluster";
-            } else if (!card.peer().equals(member.peer())) {
-                role = "has no data. Add it again: claviger cluster replace " + member.node();
-            }
-        } catch (IOException gone) {
-            role = "does not answer";
-        }
-        return new Response.Node(member.node(), member.address().toString(), role);
-    }
-
     private boolean isInThisCluster(Card card) {
         return directory.group().map(UUID::toString).equals(Optional.of(card.group()));
     }
@@ -431,7 +386,7 @@ final class Membership implements ClusterControl {
     }
 
     /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */
-    private String manage(Request.ManageNodes request) {
+    String manage(Request.ManageNodes request) {
         if (request.node().isEmpty()) {
             return "";
         }

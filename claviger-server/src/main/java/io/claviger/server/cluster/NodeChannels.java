@@ -53,6 +53,9 @@ final class NodeChannels {
     /** A call of a member, or its answer. The content begins with the number of the call in 8 bytes. */
     static final char MESSAGE = 'm';
 
+    /** After this frame, a connection carries plain bytes. */
+    static final char STREAM = 's';
+
     /** The longest frame: enough for the events that two nodes exchange, and for the longest entry. */
     private static final int MAX_BYTES = 4 << 20;
 
@@ -161,6 +164,14 @@ final class NodeChannels {
             }
         });
         return connected;
+    }
+
+    /** Lets another handler take the plain bytes of a connection. */
+    static void unframe(Channel channel, ChannelHandler former, ChannelHandler next) {
+        channel.config().setAutoRead(false).setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        channel.pipeline().addLast(next).remove(former).remove(LengthFieldPrepender.class);
+        // Last, because it passes on the bytes that it has read ahead.
+        channel.pipeline().remove(LengthFieldBasedFrameDecoder.class);
     }
 
     static void write(Channel channel, char kind, byte[] content) {

@@ -8,18 +8,22 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,6 +53,7 @@ final class NodePort {
     private final Receiver receiver;
     private final Map<String, Member> redirected = new ConcurrentHashMap<>();
     private volatile String group = "";
+    private volatile @Nullable BiFunction<String, Channel, ChannelHandler> streams;
 
     // Confined to the event loop.
     private final Queue<Channel> strangers = new ArrayDeque<>();
@@ -89,6 +94,24 @@ final class NodePort {
         group = joined;
     }
 
+    /** Accepts the connections of {@link #openStream}. The function makes the handler from the name, on the event loop. */
+    void acceptStreams(BiFunction<String, Channel, ChannelHandler> handlers) {
+        streams = handlers;
+    }
+
+    /** Opens a connection for plain bytes to a node. It reads only on demand, and each direction can end alone. */
+    CompletableFuture<Channel> openStream(ServerAddress node, String name, Function<Channel, ChannelHandler> handlers) {
+        ChannelHandler none = new ChannelInboundHandlerAdapter();
+        return channels.connect(node, none)
+                .thenApplyAsync(
+                        channel -> {
+                            NodeChannels.write(channel, NodeChannels.STREAM, name.getBytes(UTF_8));
+                            NodeChannels.unframe(channel, none, handlers.apply(channel));
+                            return channel;
+                        },
+                        channels.loop);
+    }
+
     // ------------------------------------------------------------------------------------------ accepted connections
 
     private ChannelHandler accept(Channel channel) {
@@ -111,6 +134,12 @@ final class NodePort {
             if (kind == NodeChannels.QUESTION) {
                 String question = new String(content, UTF_8);
                 channels.helpers.execute(() -> answer(ctx.channel(), question));
+            } else if (kind == NodeChannels.STREAM && streams != null) {
+                strangers.remove(ctx.channel());
+                NodeChannels.unframe(
+                        ctx.channel(),
+                        this,
+                        Objects.requireNonNull(streams).apply(new String(content, UTF_8), ctx.channel()));
             } else if (kind == NodeChannels.HELLO && !group.isEmpty()) {
                 greet(ctx, new String(content, UTF_8).split("\n", -1));
             } else if (kind == NodeChannels.MESSAGE && !peer.isEmpty()) {

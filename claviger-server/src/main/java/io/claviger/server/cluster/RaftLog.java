@@ -197,6 +197,20 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         return closed.get();
     }
 
+    /** Returns the port for other nodes. */
+    NodePort port() {
+        return port;
+    }
+
+    /** Returns how long the recent writes to this node's disk took; 0 if there were none. */
+    long diskNanos() {
+        return storage.meanWriteNanos();
+    }
+
+    boolean isDiskFull() {
+        return storage.diskState() == DiskState.FULL;
+    }
+
     /** Returns whether the log has ended by itself. */
     boolean hasFailed() {
         return failure.get() != null;

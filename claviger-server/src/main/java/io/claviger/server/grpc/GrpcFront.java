@@ -73,6 +73,9 @@ public final class GrpcFront implements Front {
         this.connections = new LdlmConnections(loop, ldlm, gate);
         this.ldlmService = new LdlmService(loop);
         this.times = config.ldlm();
+        if (ldlm.outage().isPresent()) {
+            health.close();
+        }
     }
 
     /** Returns the handler that must see each connection first. */

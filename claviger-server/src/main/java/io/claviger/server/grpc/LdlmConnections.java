@@ -14,8 +14,10 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Creates an LDLM session for each connection, and gives each call the session of its connection. Thread-safe. */
@@ -58,6 +60,11 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        Optional<String> outage = sessions.outage();
+        if (outage.isPresent()) {
+            call.close(Status.UNAVAILABLE.withDescription(outage.get()), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
         Context context =
                 Context.current().withValue(OF_CALL, call.getAttributes().get(OF_CONNECTION));
         return Contexts.interceptCall(context, call, headers, next);

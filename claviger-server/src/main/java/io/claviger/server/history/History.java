@@ -16,6 +16,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records what happened to the locks of a server. It keeps each loss, each command of {@code claviger run}, and each
@@ -47,6 +48,7 @@ public final class History implements EngineObserver {
     private final long begin = lastNumber.get();
     private final Map<OwnerKey, Integer> exitStatuses = new Notes<>(MAX_NOTES);
     private final Map<String, String> administrators = new Notes<>(MAX_NOTES_WITH_TEXTS);
+    private volatile @Nullable SharedHistory shared;
 
     /** The events that the engine's current command would cause without the limit. */
     private int atOnce;
@@ -217,16 +219,36 @@ public final class History implements EngineObserver {
         own.add(event);
     }
 
-    /** Adds an event of another node of the cluster, unless it is known. */
-    void addOfOtherNode(HistoryEvent event) {
-        if (!own.contains(event)) {
+    /** Adds an event of another node of the cluster, unless it is known. Returns whether it was new. */
+    boolean addOfOtherNode(HistoryEvent event) {
+        boolean isNew = !own.contains(event) && !ofOtherNodes.contains(event);
+        if (isNew) {
             ofOtherNodes.add(event);
         }
+        return isNew;
     }
 
-    /** Answers another node of the cluster, which exchanges its events with this one. */
-    public String exchange(String question) {
-        return SharedHistory.answer(this, question);
+    /** Returns the events of the other nodes of the cluster. */
+    List<HistoryEvent> ofOtherNodes() {
+        return ofOtherNodes.after(0).toList();
+    }
+
+    /** Accepts the events of other nodes from now on. */
+    void share(SharedHistory exchange) {
+        shared = exchange;
+    }
+
+    /**
+     * Takes a message of another node of the cluster, and returns the answer.
+     *
+     * @throws IllegalStateException if this node has not read its own events yet, or keeps no history
+     */
+    public String exchange(String message) {
+        SharedHistory exchange = shared;
+        if (exchange == null) {
+            throw new IllegalStateException("this node takes no events now");
+        }
+        return exchange.receive(message);
     }
 
     /** Returns as much of a name or label as the history keeps. */

@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,17 +27,29 @@ final class HistoryFile {
     /** How much the file may grow before it is written anew with the events that are still in memory: 4 MiB. */
     static final long MAX_GROWTH_BYTES = 4L << 20;
 
-    private static final String NAME = "history.jsonl";
     private static final Logger log = LoggerFactory.getLogger(HistoryFile.class);
 
     private final Path file;
-    private final History history;
+    private final Consumer<HistoryEvent> restore;
+    private final Supplier<List<HistoryEvent>> kept;
     private long maxBytes = MAX_GROWTH_BYTES;
     private boolean failed;
 
+    /** Creates the file of a server's own events. */
     HistoryFile(Path directory, History history) {
-        this.file = directory.resolve(NAME);
-        this.history = history;
+        this(directory.resolve("history.jsonl"), history::restore, () -> history.after(0));
+    }
+
+    private HistoryFile(Path file, Consumer<HistoryEvent> restore, Supplier<List<HistoryEvent>> kept) {
+        this.file = file;
+        this.restore = restore;
+        this.kept = kept;
+    }
+
+    /** Returns the file of the events that a node has got from the other nodes. */
+    static HistoryFile ofOtherNodes(Path directory, History history) {
+        return new HistoryFile(
+                directory.resolve("history-of-others.jsonl"), history::addOfOtherNode, history::ofOtherNodes);
     }
 
     /** Reads the events of earlier runs into the history. Warns of lines that it cannot read, and skips them. */
@@ -45,7 +59,7 @@ final class HistoryFile {
         }
         // This reader replaces damaged characters. Others end there, and would lose the rest.
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(Files.newInputStream(file), UTF_8))) {
-            EventLines.read(lines.lines(), history::restore).ifPresent(this::warnOfSkipped);
+            EventLines.read(lines.lines(), restore).ifPresent(this::warnOfSkipped);
         } catch (IOException | UncheckedIOException unreadable) {
             warn(unreadable);
         }
@@ -78,8 +92,8 @@ final class HistoryFile {
             endLastLine();
             write(file, events, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             if (Files.size(file) > maxBytes) {
-                Path next = file.resolveSibling(NAME + ".new");
-                write(next, history.after(0), StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING);
+                Path next = file.resolveSibling(file.getFileName() + ".new");
+                write(next, kept.get(), StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING);
                 Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
                 maxBytes = Files.size(file) + MAX_GROWTH_BYTES;
             }

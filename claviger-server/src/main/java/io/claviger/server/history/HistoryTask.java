@@ -4,15 +4,14 @@ import io.claviger.server.net.LogText;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -20,68 +19,71 @@ import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Writes the new events of a history to the log and to a file, once a second on a thread of its own. So neither a slow
- * disk nor a slow reader of the log delays the engine. In a cluster, it also exchanges them with the leader.
+ * disk nor a slow reader of the log delays the engine. In a cluster, it also sends them to the other nodes, and keeps theirs.
  */
 public final class HistoryTask implements AutoCloseable {
-    /** Longer than an exchange may take. */
     private static final int CLOSE_SECONDS = 3;
 
-    private static final int EXCHANGE_SECONDS = 5;
+    /** How long a node that stops waits for the others to take its last events. */
+    private static final long SHARE_MILLIS = 500;
+
     private static final Logger log = LoggerFactory.getLogger("io.claviger.history");
 
     private final History history;
     private final Optional<HistoryFile> file;
+    private final Optional<HistoryFile> fileOfOthers;
     private final SharedHistory shared;
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-history", true));
     private long written;
 
-    /** Asks the leader of the cluster. */
-    @FunctionalInterface
-    public interface Leader {
-        /**
-         * Returns the answer; empty if this server leads, or belongs to no cluster. Then there is no question. <b>Blocks</b>
-         * for a few seconds at most.
-         */
-        Optional<String> ask(Supplier<String> question) throws IOException;
-    }
-
-    private HistoryTask(History history, Optional<Path> directory, Leader leader) {
+    private HistoryTask(History history, Optional<Path> directory, SharedHistory.Nodes nodes) {
         this.history = history;
-        this.shared = new SharedHistory(history, leader);
         this.file = directory.map(existing -> new HistoryFile(existing, history));
+        this.fileOfOthers = directory.map(existing -> HistoryFile.ofOtherNodes(existing, history));
+        this.shared = new SharedHistory(
+                history, nodes, events -> thread.execute(() -> fileOfOthers.ifPresent(kept -> kept.append(events))));
         this.written = history.begin();
     }
 
     /**
-     * Starts to write the events of a history.
+     * Starts to write the events of a history. In a cluster, <b>blocks</b> until the earlier events are read, because this node
+     * may soon lead.
      *
-     * @param directory the directory of the file, which exists; empty = no file
-     * @param leader asks the leader with {@link History#exchange}
+     * @param directory the directory of the files, which exists; empty = no files
      */
-    public static HistoryTask start(History history, Optional<Path> directory, Leader leader) {
-        HistoryTask task = new HistoryTask(history, directory, leader);
-        task.thread.execute(() -> task.file.ifPresent(HistoryFile::read));
+    public static HistoryTask start(History history, Optional<Path> directory, SharedHistory.Nodes nodes) {
+        HistoryTask task = new HistoryTask(history, directory, nodes);
+        CompletableFuture<Void> read = CompletableFuture.runAsync(task::read, task.thread);
         task.thread.scheduleAtFixedRate(task::tick, 1, 1, TimeUnit.SECONDS);
-        task.thread.scheduleWithFixedDelay(task::exchange, 1, EXCHANGE_SECONDS, TimeUnit.SECONDS);
+        if (!nodes.others().isEmpty()) {
+            read.join();
+        }
+        history.share(task.shared);
+        var unused = task.shared.send();
         return task;
+    }
+
+    private void read() {
+        file.ifPresent(HistoryFile::read);
+        fileOfOthers.ifPresent(HistoryFile::read);
+    }
+
+    /** Sends the newest events to the other nodes, before this one stops. <b>Blocks</b> for half a second at most. */
+    public void share() {
+        shared.send()
+                .completeOnTimeout(null, SHARE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
     }
 
     private void tick() {
         try {
             history.metrics().rates().tick(System.currentTimeMillis());
+            var unused = shared.send();
             write();
         } catch (RuntimeException broken) {
             // Otherwise the executor would end the task silently.
             log.error("The history cannot be written", broken);
-        }
-    }
-
-    private void exchange() {
-        try {
-            shared.exchange();
-        } catch (IOException | RuntimeException noAnswer) {
-            log.debug("The leader does not answer. The next exchange contains these events too", noAnswer);
         }
     }
 

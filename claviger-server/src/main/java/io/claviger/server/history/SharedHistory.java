@@ -1,83 +1,198 @@
 package io.claviger.server.history;
 
+import io.claviger.ServerAddress;
 import io.claviger.server.security.RareMessage;
 import io.claviger.wire.HistoryEvent;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives each node of a cluster the events of all nodes. So the history goes on when another node leads.
+ * Gives each node of a cluster the events of all nodes. So the history outlives a node, and is complete on a new leader.
+ * Thread-safe.
  *
- * <p>A node that follows sends its newest events to the leader, and gets those of the leader. Each node keeps only its
- * own events on disk. Used by one thread.
+ * <p>A node sends its new events to all others. It sends all events that it knows to a node that has started, which may have
+ * lost its disk. It also does so after a change of the leader, whose last events may have reached only some nodes.
+ *
+ * <p>A message is the id of the sender's run, and a line for each event. The answer is the id of the receiver's run.
  */
-final class SharedHistory {
-    /** How many characters of events a node sends at most. */
-    private static final int MAX_CHARACTERS = 1 << 20;
+public final class SharedHistory {
+    /** After this many characters, the events continue in another message. */
+    private static final int MESSAGE_CHARACTERS = 256 * 1024;
 
-    private static final int MAX_EVENTS = 5_000;
-
-    /** How many exchanges cover only new events. Then one covers all, because the clocks of the nodes differ. */
-    private static final int QUICK_EXCHANGES = 12;
-
-    private static final RareMessage UNREADABLE = new RareMessage();
+    private static final Executor THREADS =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-events", true));
     private static final Logger log = LoggerFactory.getLogger(SharedHistory.class);
 
+    private final String run = UUID.randomUUID().toString();
+    private final RareMessage unreadable = new RareMessage();
     private final History history;
-    private final HistoryTask.Leader leader;
-    private int exchanges;
-    private long known;
+    private final Nodes nodes;
+    private final Consumer<List<HistoryEvent>> keep;
+    private final Map<ServerAddress, Receiver> receivers = new HashMap<>();
 
-    SharedHistory(History history, HistoryTask.Leader leader) {
-        this.history = history;
-        this.leader = leader;
-    }
+    /** Counts the messages of runs that are not known yet. Then every node is asked for its run. */
+    private final AtomicLong strangers = new AtomicLong();
 
-    /** Exchanges events with the leader, if another node leads. <b>Blocks</b> for a few seconds at most. */
-    void exchange() throws IOException {
-        long after = exchanges++ % QUICK_EXCHANGES == 0 ? 0 : known;
-        Optional<String> answer = leader.ask(() -> after + "\n" + newest(history, after));
-        if (answer.isPresent()) {
-            add(history, answer.get());
-            known = history.newest("", 0, 1).stream()
-                    .mapToLong(HistoryEvent::number)
-                    .findFirst()
-                    .orElse(0);
-        } else {
-            exchanges = 0;
-        }
-    }
-
-    /** Answers the {@link #exchange} of another node. */
-    static String answer(History history, String question) {
-        int firstLine = question.indexOf('\n');
-        String sent = question.substring(firstLine + 1);
-        String answer = newest(history, Long.parseLong(question.substring(0, firstLine)));
-        add(history, sent);
-        return answer;
-    }
-
-    private static String newest(History history, long after) {
-        StringBuilder lines = new StringBuilder();
-        for (HistoryEvent event : history.newest("", each -> each.number() > after, 0, MAX_EVENTS)) {
-            String line = EventLines.write(event);
-            if (lines.length() + line.length() > MAX_CHARACTERS) {
-                break;
+    /** The other nodes of the cluster. */
+    public interface Nodes {
+        /** The nodes of a server without a cluster. */
+        Nodes NONE = new Nodes() {
+            @Override
+            public List<ServerAddress> others() {
+                return List.of();
             }
-            lines.append(line);
-        }
-        return lines.toString();
+
+            @Override
+            public String leader() {
+                return "";
+            }
+
+            @Override
+            public String send(ServerAddress node, String message) throws IOException {
+                throw new IOException("there is no cluster");
+            }
+        };
+
+        List<ServerAddress> others();
+
+        /** Returns the id of the leader; empty if there is none. */
+        String leader();
+
+        /** Passes a message to {@link History#exchange} of a node, and returns its answer. <b>Blocks</b> for a few seconds at most. */
+        String send(ServerAddress node, String message) throws IOException;
     }
 
-    private static void add(History history, String lines) {
-        Optional<String> skipped = EventLines.read(lines.lines(), history::addOfOtherNode);
-        if (skipped.isPresent() && UNREADABLE.isDue()) {
+    /** Creates the exchange. {@code keep} gets the events of other nodes that are new to this one. */
+    SharedHistory(History history, Nodes nodes, Consumer<List<HistoryEvent>> keep) {
+        this.history = history;
+        this.nodes = nodes;
+        this.keep = keep;
+    }
+
+    /** Sends each node the events that it lacks. A node that does not answer delays no other one. Never blocks. */
+    synchronized CompletableFuture<Void> send() {
+        List<ServerAddress> others = nodes.others();
+        receivers.keySet().retainAll(others);
+        return CompletableFuture.allOf(others.stream()
+                .map(node -> receivers.computeIfAbsent(node, Receiver::new).sendSoon())
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Takes the message of another node, and returns the answer. */
+    String receive(String message) {
+        String sender = message.lines().findFirst().orElse("");
+        synchronized (this) {
+            if (receivers.values().stream().noneMatch(node -> node.knownRun.equals(sender))) {
+                strangers.incrementAndGet();
+            }
+        }
+        List<HistoryEvent> fresh = new ArrayList<>();
+        Optional<String> skipped = EventLines.read(message.lines().skip(1), event -> {
+            if (history.addOfOtherNode(event)) {
+                fresh.add(event);
+            }
+        });
+        if (!fresh.isEmpty()) {
+            keep.accept(fresh);
+        }
+        if (skipped.isPresent() && unreadable.isDue()) {
             log.warn(
                     "Cannot read the events of another node ({}), so the history of this node lacks them. If the other"
                             + " node has a newer version, upgrade this one.",
                     skipped.get());
+        }
+        return run;
+    }
+
+    /** Another node, with what it has got. Its tasks run one after the other. */
+    private final class Receiver {
+        private final ServerAddress node;
+        private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
+        private CompletableFuture<Void> queued = running;
+        private volatile String knownRun = "";
+        private String knownLeader = "";
+        private long knownStrangers = -1;
+        private long sent = history.begin();
+        private boolean lacksAll;
+
+        Receiver(ServerAddress node) {
+            this.node = node;
+        }
+
+        /** Returns a task that has not begun before this call. At most one task waits. */
+        CompletableFuture<Void> sendSoon() {
+            if (running.isDone()) {
+                running = queued;
+                queued = running.thenRunAsync(this::send, THREADS);
+            }
+            return queued;
+        }
+
+        private void send() {
+            long strangersNow = strangers.get();
+            String leader = nodes.leader();
+            if (!leader.isEmpty() && !leader.equals(knownLeader)) {
+                lacksAll = true;
+                knownLeader = leader;
+            }
+            try {
+                if (strangersNow != knownStrangers) {
+                    sendMessage("");
+                }
+                List<HistoryEvent> own = history.after(sent);
+                sendEvents(own);
+                sent = own.isEmpty() ? sent : own.get(own.size() - 1).number();
+                if (lacksAll) {
+                    lacksAll = false;
+                    sendAll();
+                }
+                knownStrangers = strangersNow;
+            } catch (IOException | RuntimeException silent) {
+                // The next attempt begins with an empty message, which costs less.
+                knownStrangers = -1;
+                log.debug("The node at {} gets its events later", node, silent);
+            }
+        }
+
+        private void sendAll() throws IOException {
+            try {
+                sendEvents(history.newest("", 0, Integer.MAX_VALUE));
+            } catch (IOException silent) {
+                lacksAll = true;
+                throw silent;
+            }
+        }
+
+        private void sendEvents(List<HistoryEvent> events) throws IOException {
+            StringBuilder lines = new StringBuilder();
+            for (HistoryEvent event : events) {
+                if (lines.append(EventLines.write(event)).length() > MESSAGE_CHARACTERS) {
+                    sendMessage(lines.toString());
+                    lines.setLength(0);
+                }
+            }
+            if (!lines.isEmpty()) {
+                sendMessage(lines.toString());
+            }
+        }
+
+        private void sendMessage(String lines) throws IOException {
+            String answer = nodes.send(node, run + "\n" + lines);
+            lacksAll |= !answer.equals(knownRun);
+            knownRun = answer;
         }
     }
 }

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -92,6 +93,12 @@ final class AdminApi {
         return path.startsWith("/api/") || path.equals(METRICS);
     }
 
+    /** Returns the answer of a node without a leader to a health check; empty if the path is another one. */
+    static Optional<Answer> probeWithoutLeader(String path) {
+        return Optional.ofNullable(Map.of(LIVE, Health.LIVE, READY, Health.NOT_READY, SERVING, Health.NOT_SERVING)
+                .get(path));
+    }
+
     void register(RoutesConfig routes) {
         FILES.forEach(path -> routes.get(path, AdminApi::file));
         Health health = new Health(console);
@@ -104,7 +111,8 @@ final class AdminApi {
         routes.head(READY, ready);
         routes.head(SERVING, serving);
         routes.get(METRICS, this::metrics);
-        routes.get(API + "server", context -> answer(context, 200, console.server(number(context, "rates_after", 0))));
+        routes.get(
+                API + "server", asked(context -> console.server(number(context, "rates_after", 0), threads(context))));
         routes.get(
                 API + "overview",
                 asked(context -> console.overview(number(context, "rates_after", 0), threads(context))));
@@ -120,7 +128,9 @@ final class AdminApi {
         routes.post(
                 API + "unlock",
                 asked(context -> console.unlock(
-                        required(context, "name"), number(context, "token", -1), "the console at " + context.ip())));
+                        required(context, "name"),
+                        number(context, "token", -1),
+                        "the console at " + RequestFilter.ip(context))));
         routes.get(
                 API + "sessions",
                 asked(context -> console.sessions(

@@ -3,6 +3,8 @@ package io.claviger.server.http;
 import static java.util.stream.Collectors.joining;
 
 import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.claviger.server.admin.Console;
 import io.claviger.wire.Shortage;
@@ -27,6 +29,13 @@ record Health(Console console) {
     /** Says whether the server answers clients. A full server does, so that holders can renew and release. */
     CompletionStage<Answer> serving() {
         return console.shortages().thenApply(full -> answer(200, "serving", full));
+    }
+
+    /** Adds a message to the answer of a health check. */
+    static Answer because(Answer plain, String message) {
+        JsonObject body = JsonParser.parseString(plain.body()).getAsJsonObject();
+        body.addProperty("message", message);
+        return new Answer(plain.status(), Answer.JSON, body.toString());
     }
 
     private static Answer answer(int status, String text, List<Shortage> full) {

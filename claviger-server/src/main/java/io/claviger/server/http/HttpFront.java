@@ -40,6 +40,7 @@ public final class HttpFront implements Front {
     private final ServerConfig config;
     private final Guard guard;
     private final Optional<Console> console;
+    private final LdlmSessions ldlm;
     private final RestSessions sessions;
     private final CompletableFuture<Web> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
@@ -59,6 +60,7 @@ public final class HttpFront implements Front {
         this.config = config;
         this.guard = guard;
         this.console = console;
+        this.ldlm = ldlm;
         this.sessions = new RestSessions(
                 new MachineLoop(machineLoop), ldlm, config.ldlm().restSessionIdle());
     }
@@ -128,6 +130,9 @@ public final class HttpFront implements Front {
         javalin.jetty.threadPool = threads;
         javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors()));
         new RequestFilter(guard.password(), console.isPresent()).register(javalin.routes);
+        if (ldlm.outage().isPresent()) {
+            new OutageApi(() -> ldlm.outage().orElseThrow(), console).register(javalin.routes);
+        }
         SessionCookie cookie = new SessionCookie(
                 config.ldlm().restSessionIdle(), config.security().encrypts());
         new RestApi(sessions, cookie, guard.backlog(), console.isPresent()).register(javalin.routes);
@@ -143,7 +148,9 @@ public final class HttpFront implements Front {
         // Otherwise each connection keeps a large table of the headers that it has seen.
         http.setHeaderCacheSize(0);
         HttpConnections connections = new HttpConnections(http, guard.places(), HttpLimits.ARRIVAL);
-        ServerConnector connector = new ServerConnector(server, connections);
+        ServerConnector connector = guard.relayed()
+                .<ServerConnector>map(clients -> new RelayedConnector(server, connections, clients))
+                .orElseGet(() -> new ServerConnector(server, connections));
         connector.setIdleTimeout(HttpLimits.IDLE.toMillis());
         guard.jdkEngines().ifPresent(engines -> {
             SslConnectionFactory tls = new SslConnectionFactory(new GuardedTls(engines), connections.getProtocol());
@@ -190,6 +197,7 @@ public final class HttpFront implements Front {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+        sessions.stop();
         try {
             web.join().app().stop();
         } catch (RuntimeException failed) {

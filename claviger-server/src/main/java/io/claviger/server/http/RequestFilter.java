@@ -4,8 +4,10 @@ import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.RelayedClients;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -77,6 +79,13 @@ final class RequestFilter {
         return ServletContextRequest.getServletContextRequest(context.req());
     }
 
+    /** Returns the IP address of the client, also if another node has relayed it. */
+    static String ip(Context context) {
+        return RelayedClients.find(connection(context).getRemoteSocketAddress())
+                .map(InetAddress::getHostAddress)
+                .orElseGet(context::ip);
+    }
+
     private static ConnectionMetaData connection(Context context) {
         return jetty(context).getConnectionMetaData();
     }
@@ -110,7 +119,7 @@ final class RequestFilter {
         if (verdict == Verdict.TOO_MANY) {
             Answer.TOO_MANY_ATTEMPTS.refuse(context);
         } else {
-            log.warn("Wrong password from {}", context.ip());
+            log.warn("Wrong password from {}", ip(context));
             refuseUnauthorized(context);
         }
     }

@@ -103,7 +103,7 @@ final class RestApi {
     }
 
     private void openSession(Context context) {
-        context.future(() -> sessions.create(context.ip())
+        context.future(() -> sessions.create(RequestFilter.ip(context))
                 .thenAccept(created -> created.ifPresentOrElse(
                         session -> {
                             context.header(SET_COOKIE, cookie.give(session.id(), Instant.now()));

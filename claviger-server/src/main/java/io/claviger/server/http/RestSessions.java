@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -37,6 +38,7 @@ final class RestSessions {
     private final Map<String, RestSession> open = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true));
 
     private final SecureRandom random = new SecureRandom();
+    private volatile @Nullable Future<?> checks;
 
     RestSessions(MachineLoop loop, LdlmSessions ldlm, Duration idle) {
         this.loop = loop;
@@ -52,9 +54,17 @@ final class RestSessions {
 
     /** Starts to check every second for expired sessions. */
     void start() {
-        loop.executor()
+        checks = loop.executor()
                 .scheduleWithFixedDelay(
                         () -> longestUnused(Integer.MAX_VALUE).forEach(this::endIfExpired), 1, 1, TimeUnit.SECONDS);
+    }
+
+    /** Ends the checks for expired sessions. */
+    void stop() {
+        Future<?> running = checks;
+        if (running != null) {
+            running.cancel(false);
+        }
     }
 
     /**

@@ -77,6 +77,11 @@ public final class LdlmSessions {
                 .findFirst());
     }
 
+    /** Returns {@link Sequencer#outage}. Thread-safe. */
+    public Optional<String> outage() {
+        return sequencer.outage();
+    }
+
     /** Answers all waiting requests with the message that the server is closing. */
     public void close() {
         closing = true;

@@ -45,6 +45,7 @@ public final class Guard implements AutoCloseable {
     private final Backlog backlog = new Backlog();
     private final Handshakes handshakes = new Handshakes();
     private final @Nullable ScheduledExecutorService looking;
+    private volatile @Nullable RelayedClients relayed;
 
     private Guard(@Nullable ReloadingTls tls, @Nullable Password password, int maxConnections) {
         this.tls = tls;
@@ -99,6 +100,7 @@ public final class Guard implements AutoCloseable {
         if (tls != null) {
             encrypt(channel, tls.text());
         }
+        readRelayHeader(channel);
     }
 
     /**
@@ -109,6 +111,23 @@ public final class Guard implements AutoCloseable {
         if (tls != null) {
             encrypt(channel, tls.grpc());
         }
+        readRelayHeader(channel);
+    }
+
+    private void readRelayHeader(Channel channel) {
+        relayed().ifPresent(clients -> channel.pipeline().addFirst(clients.reader()));
+    }
+
+    /** Lets other nodes relay clients to the fronts that open from now on. Called once, by a node of a cluster. */
+    public RelayedClients acceptRelays() {
+        RelayedClients clients = new RelayedClients(places);
+        relayed = clients;
+        return clients;
+    }
+
+    /** Returns the clients that other nodes relay; empty without a cluster. */
+    public Optional<RelayedClients> relayed() {
+        return Optional.ofNullable(relayed);
     }
 
     private void encrypt(Channel channel, SslContext context) {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines which clients count as one when something is divided between clients: those with the same IPv4 address, or
- * with the same first 64 bits of an IPv6 address. One customer usually gets such a network as a whole.
+ * with the same first 64 bits of an IPv6 address. One customer usually gets such a network as a whole. A client that
+ * another node relays counts with its own address.
  */
 public final class Network {
     private static final int IPV6_PART = 8;
@@ -19,7 +20,8 @@ public final class Network {
 
     /** Returns the network of a client as text; empty if the client has no network address. */
     public static String of(@Nullable SocketAddress client) {
-        InetAddress from = client instanceof InetSocketAddress internet ? internet.getAddress() : null;
+        InetAddress from = RelayedClients.find(client)
+                .orElse(client instanceof InetSocketAddress internet ? internet.getAddress() : null);
         if (from == null) {
             return "";
         }

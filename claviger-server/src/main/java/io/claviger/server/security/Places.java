@@ -59,6 +59,7 @@ public final class Places {
     private final int tlsBytes;
     private final Map<String, Long> bytesFrom = new HashMap<>();
     private final Map<String, Integer> takenFrom = new HashMap<>();
+    private final Map<SocketAddress, Place> byAddress = new HashMap<>();
     private final Set<Place> strangers = new LinkedHashSet<>();
     private final RareMessage refusal = new RareMessage();
     private final Refusals refusals = new Refusals();
@@ -111,7 +112,7 @@ public final class Places {
 
     /** Takes a place like the other method, for a connection that takes this much memory. */
     public Optional<Place> enter(@Nullable SocketAddress from, int bytes, Runnable close) {
-        Place place = new Place(Network.of(from), close);
+        Place place = new Place(from, close);
         if (!take(place, bytes, from)) {
             return Optional.empty();
         }
@@ -134,7 +135,7 @@ public final class Places {
             if (refusal.isDue()) {
                 log.warn(
                         "Connections of {} are refused: it has {}, and all clients have {} of {}",
-                        from,
+                        RelayedClients.describe(from),
                         fromThere,
                         taken,
                         all);
@@ -146,7 +147,7 @@ public final class Places {
             if (refusal.isDue()) {
                 log.warn(
                         "Connections of {} are refused for lack of memory: it has {}, and all clients have {}. Raise the heap with -Xmx",
-                        from,
+                        RelayedClients.describe(from),
                         fromThere,
                         taken);
             }
@@ -155,10 +156,33 @@ public final class Places {
         place.resize(bytes);
         taken++;
         takenFrom.put(place.network, fromThere + 1);
+        if (from != null) {
+            byAddress.put(from, place);
+        }
         if (asksForProof) {
             strangers.add(place);
         }
         return true;
+    }
+
+    /** Counts a connection anew, because its {@link Network} has become known. Closes it if there is no place for that. */
+    void recount(SocketAddress from) {
+        Place place;
+        synchronized (this) {
+            place = byAddress.get(from);
+            if (place == null) {
+                return;
+            }
+            int bytes = place.bytes - tlsBytes;
+            place.free();
+            place.network = Network.of(from);
+            if (take(place, bytes, from)) {
+                return;
+            }
+            place.left = true;
+        }
+        place.passwordAccepted();
+        place.close.run();
     }
 
     private synchronized Optional<Place> oldestTooMany() {
@@ -169,14 +193,16 @@ public final class Places {
 
     /** The place of one connection. Thread-safe. */
     public final class Place {
-        private final String network;
+        private final @Nullable SocketAddress from;
         private final Runnable close;
+        private String network;
         private boolean left;
         private int bytes;
         private volatile @Nullable Future<?> limit;
 
-        private Place(String network, Runnable close) {
-            this.network = network;
+        private Place(@Nullable SocketAddress from, Runnable close) {
+            this.from = from;
+            this.network = Network.of(from);
             this.close = close;
         }
 
@@ -218,11 +244,16 @@ public final class Places {
                     return;
                 }
                 left = true;
-                taken--;
-                count(0);
-                takenFrom.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
+                free();
             }
             passwordAccepted();
+        }
+
+        private void free() {
+            taken--;
+            count(0);
+            takenFrom.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
+            byAddress.remove(from, this);
         }
 
         private void closeStranger() {

@@ -3,6 +3,7 @@ package io.claviger.server.sequencer;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -56,6 +57,14 @@ public interface Sequencer extends AutoCloseable {
     /** Returns whether new data is rejected because the disk is full. */
     default boolean isDiskFull() {
         return false;
+    }
+
+    /**
+     * Returns why this server applies no command at all, as one line; empty if it does. A front tells its clients this
+     * reason, and that nothing was done.
+     */
+    default Optional<String> outage() {
+        return Optional.empty();
     }
 
     /** Stops the notices of a session. Does not end the session. */

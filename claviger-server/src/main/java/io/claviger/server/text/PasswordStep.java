@@ -5,6 +5,7 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
+import io.claviger.server.security.RelayedClients;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -52,7 +53,7 @@ final class PasswordStep implements LineHandler {
     public void line(Request request) {
         limit.cancel(false);
         if (request.action() != Action.AUTH) {
-            log.warn("No password from {}", connection.peer());
+            log.warn("No password from {}", RelayedClients.describe(connection.peer()));
             refuse(REQUIRED);
             return;
         }
@@ -92,7 +93,7 @@ final class PasswordStep implements LineHandler {
                 connection.resume();
             }
             case WRONG -> {
-                log.warn("Wrong password from {}", connection.peer());
+                log.warn("Wrong password from {}", RelayedClients.describe(connection.peer()));
                 refuse(WRONG);
             }
             case TOO_MANY -> refuse(TOO_MANY);

@@ -374,6 +374,12 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         }
         tools.request().read(bytes, start, end - start);
         bytes.readerIndex(end + 1);
+        Optional<String> outage = front.sequencer().outage();
+        if (outage.isPresent() && !(lineHandler instanceof PasswordStep)) {
+            answer(ascii("err," + outage.get()));
+            end();
+            return false;
+        }
         lineHandler.line(tools.request());
         return true;
     }

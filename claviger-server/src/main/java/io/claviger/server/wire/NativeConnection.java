@@ -7,6 +7,7 @@ import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.RelayedClients;
 import io.claviger.server.security.TlsEvents;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.Protocol;
@@ -298,7 +299,10 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
                 accepted.run();
             }
             case WRONG -> {
-                log.warn("{} password from {}", missing ? "No" : "Wrong", channel.remoteAddress());
+                log.warn(
+                        "{} password from {}",
+                        missing ? "No" : "Wrong",
+                        RelayedClients.describe(channel.remoteAddress()));
                 stream.finish(true, missing ? "a password is required" : "wrong password");
             }
             case TOO_MANY -> stream.finish(false, "too many attempts with a wrong password; try again later");

@@ -18,6 +18,7 @@ import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.Apply;
 import io.claviger.wire.Response;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -257,7 +258,14 @@ public final class NativeStream {
         if (state == State.OVER) {
             return;
         }
-        if (opening instanceof Request.Open open) {
+        Optional<String> outage = sessions.sequencer().outage();
+        if (outage.isPresent()) {
+            // Administrators are not accepted either, so that they try the other nodes.
+            if (administers) {
+                add(new Response.Nodes(0, sessions.status().cluster().states(), outage.get()));
+            }
+            finish(false, outage.get());
+        } else if (opening instanceof Request.Open open) {
             open(open, frame);
         } else if (opening instanceof Request.Attach attach) {
             attach(attach, frame);

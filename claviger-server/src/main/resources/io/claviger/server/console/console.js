@@ -4,7 +4,7 @@ import {Release, lock} from './lock.js';
 import {overview} from './overview.js';
 import {Copy} from './parts.js';
 import {html, render} from './preact.js';
-import {server} from './server.js';
+import {Outage, server} from './server.js';
 import {load, now, signIn, start, state, update} from './state.js';
 import {clock, shown} from './text.js';
 
@@ -73,10 +73,11 @@ const Footer = ({command}) => html`<footer><span class="mono one">${shown(comman
   <span class="keys">${KEYS.map(([key, text]) => html`<span><kbd>${key}</kbd>${text}</span>`)}</span></footer>`;
 
 function App() {
-  const {data, dialog, lost, problem, route} = state;
+  const {data, dialog, lost, outage, problem, route} = state;
   const view = views[route.view];
   return html`<${Header} />${lost ? html`<${Lost} />` : state.full && !state.signIn && html`<${Full} />`}
-    <main>${state.signIn ? html`<${SignIn} />` : problem ? html`<${Refused} />` : data && view.content()}</main>
+    <main>${state.signIn ? html`<${SignIn} />` : outage ? html`<${Outage} outage=${outage} />`
+      : problem ? html`<${Refused} />` : data && view.content()}</main>
     ${data && html`<${Footer} command=${view.command()} />`}${dialog && html`<${Release} />`}`;
 }
 

@@ -3,7 +3,7 @@ import {DiskChart} from './charts.js';
 import {Table, url} from './parts.js';
 import {html} from './preact.js';
 import {lasting, now, state} from './state.js';
-import {count, shown, size, stamp, whole} from './text.js';
+import {count, many, shown, size, span, stamp, whole} from './text.js';
 
 const CLIENTS = {text: 'Claviger, tcpnetlock', grpc: 'LDLM', http: 'Console, metrics, LDLM over REST'};
 const SURVIVAL = {
@@ -13,7 +13,7 @@ const SURVIVAL = {
 
 /** What a cluster can still lose. It works as long as the majority of its nodes answers. */
 function spare(nodes) {
-  const up = nodes.filter(node => node.answers).length;
+  const up = nodes.filter(node => node.answers && !node.disk_full).length;
   const more = up - Math.floor(nodes.length / 2) - 1;
   return more < 1 ? html`<span class="bad">If another node fails, no lock can be taken until one is back.</span>`
     : `${more === 1 ? 'Any one' : `Any ${more}`} of them can fail, and Claviger’s clients keep their locks.`;
@@ -22,6 +22,8 @@ function spare(nodes) {
 function title({nodes}) {
   if (!nodes.length) return state.full ? 'The server is full' : 'The server is up';
   const silent = nodes.filter(node => !node.answers);
+  const full = nodes.filter(node => node.disk_full);
+  if (!silent.length && full.length) return full.length === 1 ? `The disk of node ${full[0].name} is full` : `${full.length} disks are full`;
   return !silent.length ? `All ${nodes.length} nodes are up`
     : silent.length === 1 ? `Node ${silent[0].name} does not answer` : `${silent.length} nodes do not answer`;
 }
@@ -29,11 +31,26 @@ function title({nodes}) {
 function Nodes({nodes}) {
   const role = node => node.leads ? 'Leader' : node.answers ? 'Follower'
     : html`<span class="bad">No response for ${whole(lasting(node.silent_seconds))}</span>`;
+  const lag = node => node.leads ? '–' : many(node.lag_entries, 'entry', 'entries');
+  const disk = node => node.disk_full ? html`<span class="bad">Full</span>` : node.disk_seconds == null ? '–' : span(node.disk_seconds * 1000);
+  const uptime = node => node.uptime_seconds == null ? '–' : whole(lasting(node.uptime_seconds));
   return html`<section><h2>Nodes</h2>
-    <${Table} columns=${[[''], ['', '40%'], ['w1', '30%'], ['', 112]]}
-        head=${[['', 'Node'], ['', 'Role'], ['w1', 'Address'], ['num', 'Log entry']]}>
+    <${Table} columns=${[['', '12%'], [''], ['w1', '20%'], ['w1', '12%'], ['', '15%'], ['', '12%'], ['w1', '12%']]}
+        head=${[['', 'Node'], ['', 'Role'], ['w1', 'Address'], ['w1 num', 'Log entry'], ['num', 'Lag'], ['num', 'Disk time'], ['w1 num', 'Uptime']]}>
       <tbody>${nodes.map(node => html`<tr key=${node.name}><td>${node.name}</td><td>${role(node)}</td>
-        <td class="w1 dim">${node.address}</td><td class="num">${count(node.entry)}</td></tr>`)}</tbody><//></section>`;
+        <td class="w1 dim">${node.address}</td><td class="w1 num">${count(node.entry)}</td><td class="num">${lag(node)}</td>
+        <td class="num">${disk(node)}</td><td class="w1 num">${uptime(node)}</td></tr>`)}</tbody><//></section>`;
+}
+
+/** Takes the place of every view while this node has no leader. */
+export function Outage({outage: {message, nodes}}) {
+  const [title, ...reason] = message.split(': ');
+  const capital = text => text[0].toUpperCase() + text.slice(1);
+  return html`<div role="alert"><h1 class="lead bad">${capital(title)}</h1><p class="sub">${capital(reason.join(': '))}.</p>
+    <section><h2>Nodes</h2>
+    <${Table} columns=${[['', '20%'], [''], ['w1', '30%']]} head=${[['', 'Node'], ['', 'State'], ['w1', 'Address']]}>
+      <tbody>${nodes.map(node => html`<tr key=${node.name}><td>${node.name}</td><td title=${node.state}>${capital(node.state)}</td>
+        <td class="w1 dim">${node.address}</td></tr>`)}</tbody><//></section></div>`;
 }
 
 const Ports = ({ports}) => html`<section><h2>Ports</h2>
@@ -49,7 +66,7 @@ const Starts = ({events, cluster}) => html`<section><h2>${cluster ? 'Elections a
       ${cluster && html`<td>${shown(event.client?.program ?? '')}</td>`}<td class="dim" title=${event.detail}>${shown(event.detail ?? '')}</td></tr>`)}</tbody><//></section>`;
 
 export const server = {
-  tab: () => state.server?.nodes.length ? 'Cluster' : 'Server',
+  tab: () => state.outage || state.server?.nodes.length ? 'Cluster' : 'Server',
   path: () => 'server?rates_after=' + (state.rates.at(-1)?.time_millis ?? 0),
   command: () => `claviger ${state.data.nodes.length ? 'cluster status' : 'status'}${url()}`,
   content() {

@@ -12,6 +12,7 @@ export const state = {
   stale: false,                  // whether the data is for another search
   problem: '',                   // why the server refused the request
   lost: null,                    // since when there is no answer, and when the next try is
+  outage: null,                  // why this node of a cluster has no leader, and the states of the nodes
   signIn: '',                    // the message above the password; empty if none is needed
   rates: [],                     // the seconds of the charts
   server: null,
@@ -125,12 +126,12 @@ export async function ask(path, options = {}) {
   const body = await response.json();
   if (response.ok) return body;
   const message = body.error || body.message || `status ${response.status}`;
-  throw Object.assign(new Error(message), {status: response.status});
+  throw Object.assign(new Error(message), {status: response.status, nodes: body.nodes});
 }
 
 /** Asks whether the server is full. The request of the view reports a lost connection, so a failure here changes nothing. */
 const shortage = () => fetch('/health/serving', {signal: AbortSignal.timeout(PATIENCE), cache: 'no-store'})
-  .then(response => response.json()).then(health => health.message ?? '', () => state.full);
+  .then(response => response.json()).then(health => health.full ? health.message : '', () => state.full);
 
 /**
  * Asks for the data of the current view, and again every second. Unlike server-sent events, polling needs no connection
@@ -165,7 +166,7 @@ function accept(answer, server) {
   clockAhead = answer.time_millis - Date.now();
   const first = !state.data || state.stale || state.lost || state.signIn;
   if (state.signIn) tabs.postMessage(known());
-  Object.assign(state, {server, lost: null, problem: '', signIn: '', unseen: 0});
+  Object.assign(state, {server, lost: null, outage: null, problem: '', signIn: '', unseen: 0});
   if (answer.rates) state.rates = [...state.rates, ...answer.rates].slice(-SECONDS);
   state.data = isStill() ? steady(state.data, answer) : answer;
   state.stale = false;
@@ -173,9 +174,12 @@ function accept(answer, server) {
 }
 
 /** Shows a failure, and returns when to try again. */
-function failed({status, message}) {
+function failed({status, message, nodes}) {
   let pause;
-  if (status && status < 500) {
+  state.outage = nodes ? {message, nodes} : null;
+  if (nodes) {
+    Object.assign(state, {server: null, data: null, dialog: null, lost: null, signIn: '', full: ''});
+  } else if (status && status < 500) {
     state.problem = message;
   } else {
     // The server may return with other ports, or as a node of a cluster.

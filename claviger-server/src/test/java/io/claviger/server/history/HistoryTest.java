@@ -28,7 +28,7 @@ class HistoryTest {
     private static final Duration LONG = Duration.ofSeconds(90);
 
     /** A server without a cluster. */
-    private static final HistoryTask.Leader ALONE = question -> Optional.empty();
+    private static final SharedHistory.Nodes ALONE = SharedHistory.Nodes.NONE;
 
     private final History history = new History();
 
@@ -183,23 +183,6 @@ class HistoryTest {
         History next = new History();
         HistoryTask.start(next, Optional.of(folder), ALONE).close();
         assertThat(next.newest("", 0, 10)).extracting(HistoryEvent::lock).containsExactly("after");
-    }
-
-    @Test
-    void nodesOfAClusterKnowTheEventsOfEachOther() throws IOException {
-        History leader = new History();
-        leader.ended(grant("a", LONG, Cause.LEASE_EXPIRED));
-        history.started("b", "version 1");
-        SharedHistory shared = new SharedHistory(history, question -> Optional.of(leader.exchange(question.get())));
-        shared.exchange();
-        assertThat(all())
-                .containsExactlyInAnyOrderElementsOf(leader.newest("", 0, 10))
-                .hasSize(2);
-        leader.elected("a");
-        shared.exchange();
-        shared.exchange();
-        assertThat(all()).extracting(HistoryEvent::title).containsExactlyInAnyOrder("Elected", "Started", "Lost");
-        assertThat(history.after(0)).as("the events for its own file").hasSize(1);
     }
 
     @Test

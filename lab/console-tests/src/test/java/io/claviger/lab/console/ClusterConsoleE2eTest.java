@@ -2,6 +2,8 @@ package io.claviger.lab.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions.HasCountOptions;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,7 +60,7 @@ class ClusterConsoleE2eTest extends BrowserTest {
     void theHistoryGoesOnWhenAnotherNodeLeads() throws Exception {
         // The first node founds the cluster, and leads it.
         ClavigerServer leader = node("a");
-        node("b");
+        ClavigerServer follower = node("b");
         server.close();
         server = node("c");
         try (LockClient client = client("flyway", "db-1");
@@ -70,13 +73,17 @@ class ClusterConsoleE2eTest extends BrowserTest {
         // Each node has told the leader about its start.
         assertThat(page.getByText("Started")).hasCount(3, new HasCountOptions().setTimeout(PATIENCE_MILLIS));
         shoot("cluster");
-        // The other nodes ask for new events every 5 seconds.
-        Thread.sleep(6_000);
+        Locator row = page.locator("tr", new Page.LocatorOptions().setHasText("Follower"))
+                .first();
+        assertThat(row).containsText(Pattern.compile("\\d+ entr(y|ies).*\\d\\sm?s.*\\d\\ss"));
         leader.close();
         assertShows(main(), "Node a does not answer");
         assertShows(main(), "If another node fails, no lock can be taken until one is back.");
         shoot("cluster-failure");
         visit("events?lock=db%2Fmigrate");
         assertShows(main(), "flyway on db-1");
+        follower.close();
+        assertShows(main(), "Node c has no leader because a and b do not answer");
+        shoot("cluster-outage");
     }
 }

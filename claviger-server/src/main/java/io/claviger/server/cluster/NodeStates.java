@@ -1,0 +1,149 @@
+package io.claviger.server.cluster;
+
+import io.claviger.ServerAddress;
+import io.claviger.wire.Response;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Turns the answers of the nodes into words.
+ *
+ * @param own the report of this node
+ * @param nodes the members, or the nodes of {@code --cluster} while this node is not a member
+ */
+record NodeStates(NodeReport own, List<Seen> nodes) {
+    /**
+     * A node with its last answer.
+     *
+     * @param peer its id as a member; empty if that is unknown
+     * @param report empty if it does not answer
+     */
+    record Seen(String name, ServerAddress address, String peer, Optional<NodeReport> report) {}
+
+    private enum State {
+        SILENT,
+        FOREIGN,
+        EMPTY,
+        STARTING,
+        LEADERLESS,
+        FOLLOWS,
+        LEADS
+    }
+
+    private State state(Seen node) {
+        NodeReport report = node.report.orElse(null);
+        if (report == null) {
+            return State.SILENT;
+        }
+        Card card = report.card();
+        if (card.isInGroup()
+                && own.card().isInGroup()
+                && !card.group().equals(own.card().group())) {
+            return State.FOREIGN;
+        }
+        if (!card.isInGroup() || (!node.peer.isEmpty() && !node.peer.equals(card.peer()))) {
+            return exists() ? State.EMPTY : State.STARTING;
+        }
+        if (report.leader().isEmpty()) {
+            return State.LEADERLESS;
+        }
+        return report.leads() ? State.LEADS : State.FOLLOWS;
+    }
+
+    /** Returns whether the first start is over. */
+    private boolean exists() {
+        return own.card().isInGroup() || cards().anyMatch(Card::isInGroup);
+    }
+
+    private Stream<Card> cards() {
+        return nodes.stream().flatMap(node -> node.report.stream()).map(NodeReport::card);
+    }
+
+    /** Returns the rows of {@code claviger cluster status}. */
+    List<Response.Node> states() {
+        return nodes.stream()
+                .map(node -> new Response.Node(node.name, node.address.toString(), text(node)))
+                .toList();
+    }
+
+    private String text(Seen node) {
+        String text = switch (state(node)) {
+            case SILENT -> "does not answer";
+            case FOREIGN -> "belongs to another cluster";
+            case EMPTY -> "has no data. Add it again: claviger cluster replace " + node.name;
+            case STARTING -> "waits for the first start";
+            case LEADERLESS -> "has no leader";
+            case FOLLOWS -> "follows";
+            case LEADS -> "leads";
+        };
+        return node.report.filter(report -> report.vitals().diskFull()).isPresent() ? text + ", disk full" : text;
+    }
+
+    /**
+     * Returns why this node serves no client. The line has no address, because health checks show it without a password,
+     * and no comma, which ends a field of the text protocol.
+     */
+    String outage() {
+        String self = "node " + own.card().node();
+        if (!exists()) {
+            return "no majority yet: " + self + " waits for the first start of the cluster. " + obstacle();
+        }
+        String leader = names(node -> state(node) == State.LEADS);
+        if (!leader.isEmpty() && !own.leads()) {
+            return "no leader: " + self + apartFrom(leader);
+        }
+        int needed = nodes.size() / 2 + 1;
+        long voters = nodes.stream()
+                .filter(node -> state(node).compareTo(State.LEADERLESS) >= 0)
+                .count();
+        String missing = Stream.of(
+                        clause(State.SILENT, "does not answer", "do not answer"),
+                        clause(State.EMPTY, "has no data", "have no data"),
+                        clause(State.FOREIGN, "belongs to another cluster", "belong to another cluster"))
+                .flatMap(Optional::stream)
+                .collect(Collectors.joining(" and "));
+        if (voters < needed) {
+            return "no majority: " + self + " has no leader because " + missing + ". " + needed + " of " + nodes.size()
+                    + " nodes are needed";
+        }
+        return "no leader yet: " + self + " waits for an election" + (missing.isEmpty() ? "" : " while " + missing)
+                + ". If this lasts: check the disks and the logs of the nodes";
+    }
+
+    private String obstacle() {
+        Optional<String> silent = clause(State.SILENT, "does not answer", "do not answer");
+        if (silent.isPresent()) {
+            return "That needs all nodes but " + silent.get();
+        }
+        String others = names(node -> node.report
+                .filter(report -> !report.card().members().equals(own.card().members()))
+                .isPresent());
+        return others.isEmpty() ? "If this lasts: read its log" : "Its --cluster differs from that of " + others;
+    }
+
+    private String apartFrom(String leader) {
+        if (!own.card().isInGroup()) {
+            return " is new and " + leader + " leads without it. Add it with claviger cluster replace "
+                    + own.card().node() + " or with claviger cluster add";
+        }
+        return own.leader().isEmpty()
+                ? " does not hear from the leader " + leader
+                        + ". Check its address and that it was not removed: claviger cluster status"
+                : " cannot reach this port of the leader " + leader
+                        + ". Check --listen and the ports and the firewall of " + leader;
+    }
+
+    private Optional<String> clause(State state, String ofOne, String ofSeveral) {
+        long count = nodes.stream().filter(node -> state(node) == state).count();
+        return count == 0
+                ? Optional.empty()
+                : Optional.of(names(node -> state(node) == state) + " " + (count == 1 ? ofOne : ofSeveral));
+    }
+
+    private String names(Predicate<Seen> wanted) {
+        return nodes.stream().filter(wanted).map(Seen::name).collect(Collectors.joining(" and "));
+    }
+}
