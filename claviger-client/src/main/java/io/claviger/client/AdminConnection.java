@@ -1,9 +1,7 @@
 package io.claviger.client;
 
 import io.claviger.ClavigerException;
-import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
-import io.claviger.UnavailableException;
 import io.claviger.client.Connector.Ending;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.ByteWriter;
@@ -11,6 +9,7 @@ import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,15 +17,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** An administrator's connection to a server. It sends requests and receives their responses without a session. Thread-safe. */
+/**
+ * An administrator's connection to a server. It sends requests and receives their responses without a session. Thread-safe.
+ *
+ * <p>A client with several servers tells a frozen one from a slow one as {@link Pings} describes. Here the waiting caller counts the ticks.
+ */
 final class AdminConnection implements Connector.Listener {
-    /** The pause after the first round in which no server answered. It doubles with each round, up to the last pause. */
-    private static final long FIRST_PAUSE_MILLIS = 10;
-
-    private static final long LAST_PAUSE_MILLIS = 1_000;
+    /** The limit for a ping that lets the caller wait for a silent server, too. */
+    static final long NO_PING_LIMIT = Long.MAX_VALUE;
 
     private final Connector connector;
     private final ServerAddress server;
@@ -35,13 +37,18 @@ final class AdminConnection implements Connector.Listener {
     /** The fields below change on the loop only. */
     private final Map<Long, CompletableFuture<Response>> pending = new HashMap<>();
 
+    private final List<CompletableFuture<Void>> pings = new ArrayList<>();
     private volatile Connector.@Nullable Stream stream;
     private long frames;
+    private final AtomicLong framesReceived = new AtomicLong();
+    private volatile boolean answersPings;
     private List<Response.Node> nodes = List.of();
     private volatile @Nullable Ending ending;
 
     /** Whether this client has closed the connection, or is about to. */
     private volatile boolean closed;
+
+    private volatile boolean silent;
 
     private AdminConnection(Connector connector, ServerAddress server) {
         this.connector = connector;
@@ -57,14 +64,29 @@ final class AdminConnection implements Connector.Listener {
         /** The nodes of the cluster, if the server has closed the connection for lack of a leader. */
         private final transient List<Response.Node> nodes;
 
+        private final boolean silent;
+
         EndedException(Ending ending) {
-            this(ending, List.of());
+            this(ending, List.of(), false);
         }
 
-        EndedException(Ending ending, List<Response.Node> nodes) {
+        EndedException(Ending ending, List<Response.Node> nodes, boolean silent) {
             super(ending.message(), null, false, false);
             this.ending = ending;
             this.nodes = nodes;
+            this.silent = silent;
+        }
+
+        Ending ending() {
+            return ending;
+        }
+
+        List<Response.Node> nodes() {
+            return nodes;
+        }
+
+        boolean isSilence() {
+            return silent;
         }
 
         ClavigerException toUser() {
@@ -73,78 +95,61 @@ final class AdminConnection implements Connector.Listener {
     }
 
     /**
-     * Tries the servers one after the other, in rounds, until a server answers or refuses, or the connect timeout has passed.
-     *
-     * @throws UnavailableException if no server could be reached
-     * @throws RejectedException if a server refuses this client
-     */
-    static AdminConnection connect(ClientSettings settings, Connector connector) {
-        long begun = System.nanoTime();
-        long timeout = settings.connectTimeout().toNanos();
-        long attempt = settings.attemptNanos();
-        long pause = FIRST_PAUSE_MILLIS;
-        LastErrors errors = new LastErrors(settings.servers());
-        Ending last = new Ending(false, "no server is named");
-        List<Response.Node> nodes = List.of();
-        while (true) {
-            for (ServerAddress server : settings.servers()) {
-                try {
-                    return open(connector, server, settings, Math.min(timeout, attempt));
-                } catch (EndedException failed) {
-                    if (failed.ending.refused()) {
-                        throw failed.toUser();
-                    }
-                    last = errors.add(server, failed.ending);
-                    nodes = failed.nodes.isEmpty() ? nodes : failed.nodes;
-                }
-            }
-            if (System.nanoTime() - begun + TimeUnit.MILLISECONDS.toNanos(pause) >= timeout) {
-                throw NodesSeen.attach(last.toTimeout(), nodes);
-            }
-            pause(pause);
-            pause = Math.min(LAST_PAUSE_MILLIS, 2 * pause);
-        }
-    }
-
-    /**
      * Connects to a server.
      *
      * @param limitNanos the timeout until the port accepts the connection; the first response may take longer
+     * @param pingNanos the timeout until the server shows that it runs
      */
-    static AdminConnection open(Connector connector, ServerAddress server, ClientSettings settings, long limitNanos)
+    static AdminConnection open(
+            Connector connector, ServerAddress server, ClientSettings settings, long limitNanos, long pingNanos)
             throws EndedException {
         AdminConnection connection = new AdminConnection(connector, server);
         connector.execute(() -> {
             connection.stream = connector.open(server, connection);
             connection.send(
                     new Request.Administer(settings.password(), settings.label().get()));
+            if (settings.servers().size() > 1) {
+                connection.send(null);
+            }
         });
         try {
-            try {
-                await(connection.accepted, limitNanos);
-            } catch (TimeoutException slow) {
-                Connector.Stream opened = connection.stream;
-                if (opened == null || opened.isConnecting()) {
-                    throw slow;
-                }
-                await(connection.accepted, limitNanos * (ClientSettings.FIRST_RESPONSE_FACTOR - 1));
-            }
+            connection.awaitAcceptance(limitNanos, pingNanos);
             return connection;
         } catch (EndedException failed) {
             connection.close();
             throw failed;
-        } catch (TimeoutException silent) {
-            connection.close();
-            throw new EndedException(new Ending(false, server + " does not answer"));
         }
+    }
+
+    private void awaitAcceptance(long connectNanos, long pingNanos) throws EndedException {
+        long patient = connectNanos * ClientSettings.FIRST_RESPONSE_FACTOR;
+        long waited = 0;
+        long limit = connectNanos;
+        while (waited < limit) {
+            long step = Math.min(Pings.TICK_NANOS, limit - waited);
+            if (arrives(accepted, step)) {
+                return;
+            }
+            waited += step;
+            Connector.Stream opened = stream;
+            if (opened != null && !opened.isConnecting()) {
+                limit = answersPings ? patient : Math.min(patient, pingNanos);
+            }
+        }
+        throw giveUp();
     }
 
     ServerAddress server() {
         return server;
     }
 
-    Connector connector() {
-        return connector;
+    boolean answersPings() {
+        return answersPings;
+    }
+
+    /** Returns whether this client has left the server because it did not answer. */
+    boolean wasSilent() {
+        return silent;
     }
 
     boolean isOpen() {
@@ -155,8 +160,9 @@ final class AdminConnection implements Connector.Listener {
      * Sends a request and waits for its response.
      *
      * @param form makes the request for its number
+     * @param pingNanos how long a ping may stay unanswered meanwhile
      */
-    Response ask(LongFunction<Request> form, long limitNanos) throws EndedException {
+    Response ask(LongFunction<Request> form, long limitNanos, long pingNanos) throws EndedException {
         StackReserve.check();
         CompletableFuture<Response> answer = new AnswerFuture<>(connector);
         connector.execute(() -> {
@@ -165,24 +171,65 @@ final class AdminConnection implements Connector.Listener {
                 answer.completeExceptionally(new EndedException(over));
                 return;
             }
-            // Frames are numbered from 1, and each has one request.
+            // Frames are numbered from 1, and none has more than one request.
             long number = frames + 1;
             pending.put(number, answer);
             send(form.apply(number));
         });
-        try {
-            return await(answer, limitNanos);
-        } catch (TimeoutException silent) {
-            // The next request uses another connection.
-            close();
-            throw new EndedException(new Ending(false, server + " does not answer"));
-        }
+        await(answer, limitNanos, pingNanos);
+        return answer.join();
     }
 
-    private static Response await(CompletableFuture<Response> answer, long limitNanos)
-            throws EndedException, TimeoutException {
+    /** Returns when the server has answered a ping, or at once if it answers none. */
+    void requireRunning(long pingNanos) throws EndedException {
+        if (!answersPings) {
+            return;
+        }
+        CompletableFuture<Void> answer = new AnswerFuture<>(connector);
+        connector.execute(() -> {
+            Ending over = ending;
+            if (over != null) {
+                answer.completeExceptionally(new EndedException(over));
+                return;
+            }
+            pings.add(answer);
+            send(null);
+        });
+        await(answer, pingNanos, NO_PING_LIMIT);
+    }
+
+    private void await(CompletableFuture<?> answer, long limitNanos, long pingNanos) throws EndedException {
+        long silentNanos = 0;
+        long seen = framesReceived.get();
+        for (long left = limitNanos; left > 0 && silentNanos <= pingNanos; left -= Pings.TICK_NANOS) {
+            if (arrives(answer, Math.min(Pings.TICK_NANOS, left))) {
+                return;
+            }
+            long received = framesReceived.get();
+            silentNanos = received == seen && answersPings ? silentNanos + Pings.TICK_NANOS : 0;
+            seen = received;
+            if (silentNanos == Pings.TICK_NANOS) {
+                connector.execute(() -> send(null));
+            }
+        }
+        throw giveUp();
+    }
+
+    /** Ends the connection to a silent server, so that the next request uses another one. */
+    private EndedException giveUp() {
+        Ending why = new Ending(false, server + " does not answer");
+        silent = true;
+        closed = true;
+        connector.execute(() -> ended(why));
+        return new EndedException(why, List.of(), true);
+    }
+
+    private static boolean arrives(CompletableFuture<?> answer, long limitNanos) throws EndedException {
         try {
-            return answer.get(limitNanos, TimeUnit.NANOSECONDS);
+            answer.get(limitNanos, TimeUnit.NANOSECONDS);
+            return true;
+        } catch (TimeoutException notYet) {
+            return false;
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new EndedException(new Ending(false, "interrupted while waiting for the server"));
@@ -194,10 +241,16 @@ final class AdminConnection implements Connector.Listener {
         }
     }
 
-    private void send(Request request) {
+    /** Sends a frame with a request, or a ping for null. */
+    private void send(@Nullable Request request) {
+        if (ending != null) {
+            return;
+        }
         ByteWriter out = new ByteWriter();
         int begin = ClientFrame.begin(++frames, 0, out);
-        ClientFrame.write(request, out);
+        if (request != null) {
+            ClientFrame.write(request, out);
+        }
         ClientFrame.end(begin, out);
         Connector.Stream to = stream;
         if (to != null) {
@@ -208,6 +261,11 @@ final class AdminConnection implements Connector.Listener {
     @Override
     public void received(ByteReader frame) {
         List<Response> responses = ServerFrame.read(frame, 0).responses();
+        framesReceived.incrementAndGet();
+        if (responses.isEmpty()) {
+            answersPings = true;
+            takePings().forEach(answer -> answer.complete(null));
+        }
         for (Response response : responses) {
             CompletableFuture<Response> asked = pending.remove(response.sequence());
             if (asked != null) {
@@ -222,17 +280,24 @@ final class AdminConnection implements Connector.Listener {
         }
     }
 
+    private List<CompletableFuture<Void>> takePings() {
+        List<CompletableFuture<Void>> taken = List.copyOf(pings);
+        pings.clear();
+        return taken;
+    }
+
     @Override
     public void ended(Ending why) {
         if (ending != null) {
             return;
         }
         ending = why;
-        EndedException failure = new EndedException(why, nodes);
+        EndedException failure = new EndedException(why, nodes, silent);
         accepted.completeExceptionally(failure);
         List<CompletableFuture<Response>> unanswered = List.copyOf(pending.values());
         pending.clear();
         unanswered.forEach(answer -> answer.completeExceptionally(failure));
+        takePings().forEach(answer -> answer.completeExceptionally(failure));
         Connector.Stream last = stream;
         if (last != null) {
             last.end();
@@ -242,14 +307,5 @@ final class AdminConnection implements Connector.Listener {
     void close() {
         closed = true;
         connector.execute(() -> ended(new Ending(true, "the connection is closed")));
-    }
-
-    private static void pause(long millis) {
-        try {
-            TimeUnit.MILLISECONDS.sleep(millis);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new UnavailableException("interrupted while connecting");
-        }
     }
 }

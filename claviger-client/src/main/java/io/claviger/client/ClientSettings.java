@@ -26,6 +26,9 @@ record ClientSettings(
     /** How long the first of several servers may be silent before the next one is tried: 2.5 s, more than a password can be delayed. */
     static final long FIRST_SILENCE_NANOS = 2_500_000_000L;
 
+    /** How long one of several servers may take to answer a ping, unless it was silent before: 1 s. */
+    static final long PING_NANOS = 1_000_000_000L;
+
     private static final long MIN_ATTEMPT_NANOS = 1_000_000_000L;
 
     /** Returns the timeout of one attempt to connect: a server's share of the connect timeout, but at least 1 s. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Time is counted in ticks of a timer, so that a pause of this process does not count as silence of the server. Thread-safe.
  */
 final class Pings {
-    private static final long TICK_NANOS = 250_000_000L;
+    static final long TICK_NANOS = 250_000_000L;
 
     /** After how many silent ticks a ping is sent: while a response is missing, while a request is in a queue, and otherwise. */
     private static final int RESPONSE_TICKS = 1;

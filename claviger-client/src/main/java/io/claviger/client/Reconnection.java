@@ -37,9 +37,6 @@ final class Reconnection {
 
     private static final int IDLE_ROUNDS = 5;
 
-    /** How long one of several servers may take to answer the first ping: 1 s. */
-    private static final long PING_NANOS = 1_000_000_000L;
-
     /** How long one of several servers may take to accept the client if it is known to run: 5 s. */
     private static final long SLOW_NANOS = 5_000_000_000L;
 
@@ -264,7 +261,7 @@ final class Reconnection {
             }
             boolean runs = pingedAttempt == attempts;
             if (!runs && pingedAttempt != 0 && opened.isDone()) {
-                return PING_NANOS << doublings;
+                return ClientSettings.PING_NANOS << doublings;
             }
             // The servers may be too old to answer pings.
             long first = runs || servers.wasAnySilent() ? Long.MAX_VALUE : ClientSettings.FIRST_SILENCE_NANOS;

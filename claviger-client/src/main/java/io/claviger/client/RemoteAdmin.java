@@ -29,8 +29,9 @@ import java.util.function.LongFunction;
  * Inspects a server and revokes grants. It has no session and holds no locks. Each result is the server's state at one moment, and may be
  * out of date when it arrives. Each page of a listing is from a moment of its own.
  *
- * <p><b>Blocks</b>: every method, until the server answers, for 30 s at most. Thread-safe. {@link RemoteConfig#connectAdmin()} opens it. It
- * stays with the server that answered first, and reconnects to that server if the connection is lost. Example:
+ * <p><b>Blocks</b>: every method, until the server answers, for 30 s at most, plus the time to reconnect. Thread-safe.
+ * {@link RemoteConfig#connectAdmin()} opens it. If its server fails or freezes, it continues with the next one. It repeats queries there,
+ * but never a change. Example:
  * <pre>{@code
  * try (RemoteAdmin admin = RemoteConfig.parse("claviger://localhost").connectAdmin()) {
  *     admin.lock("nightly").ifPresent(report -> System.out.println(report.lock().holders()));
@@ -219,21 +220,19 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
-    private final ClientSettings settings;
-    private AdminConnection connection;
+    private final AdminServers servers;
 
-    private RemoteAdmin(ClientSettings settings, AdminConnection connection) {
-        this.settings = settings;
-        this.connection = connection;
+    private RemoteAdmin(AdminServers servers) {
+        this.servers = servers;
     }
 
     static RemoteAdmin connect(ClientSettings settings, Connector connector) {
-        return new RemoteAdmin(settings, AdminConnection.connect(settings, connector));
+        return new RemoteAdmin(new AdminServers(settings, connector));
     }
 
     /** Returns the server that this object is connected to. */
-    public synchronized ServerAddress server() {
-        return connection.server();
+    public ServerAddress server() {
+        return servers.current();
     }
 
     /**
@@ -346,7 +345,7 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the server is not a node of a cluster
      */
     public List<Node> nodes() {
-        return askForNodes(ManageNodes::list);
+        return nodesIn(servers.query(ManageNodes::list, MEMBERS_NANOS));
     }
 
     /**
@@ -370,7 +369,7 @@ public final class RemoteAdmin implements AutoCloseable {
             // The server would remove the node.
             throw new RejectedException("'" + address + "' is not an address. Write HOST:PORT");
         }
-        return askForNodes(number -> ManageNodes.add(number, node, address));
+        return changeNodes(number -> ManageNodes.add(number, node, address));
     }
 
     /**
@@ -379,11 +378,19 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the node cannot be removed, with the reason
      */
     public List<Node> remove(String node) {
-        return askForNodes(number -> ManageNodes.remove(number, node));
+        return changeNodes(number -> ManageNodes.remove(number, node));
     }
 
-    private List<Node> askForNodes(LongFunction<Request> form) {
-        Response.Nodes answer = (Response.Nodes) ask(form, MEMBERS_NANOS);
+    private List<Node> changeNodes(LongFunction<Request> form) {
+        try {
+            return nodesIn(servers.change(form, MEMBERS_NANOS));
+        } catch (EndedException lost) {
+            throw lost.toUser();
+        }
+    }
+
+    private static List<Node> nodesIn(Response response) {
+        Response.Nodes answer = (Response.Nodes) response;
         if (!answer.problem().isEmpty()) {
             throw new RejectedException(answer.problem());
         }
@@ -417,7 +424,7 @@ public final class RemoteAdmin implements AutoCloseable {
         Command command = new Command.Revoke(name, key, oldest, newest, when);
         try {
             Response.Told told =
-                    (Response.Told) connection().ask(number -> new Request.Apply(number, command), ANSWER_NANOS);
+                    (Response.Told) servers.change(number -> new Request.Apply(number, command), ANSWER_NANOS);
             return told.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
         } catch (EndedException lost) {
             throw new IndeterminateException(
@@ -441,36 +448,12 @@ public final class RemoteAdmin implements AutoCloseable {
 
     /** Closes the connection. Closing twice is harmless. */
     @Override
-    public synchronized void close() {
-        connection.close();
+    public void close() {
+        servers.close();
     }
 
     private Response ask(LongFunction<Request> form) {
-        return ask(form, ANSWER_NANOS);
-    }
-
-    private Response ask(LongFunction<Request> form, long limitNanos) {
-        try {
-            return connection().ask(form, limitNanos);
-        } catch (EndedException failed) {
-            throw failed.toUser();
-        }
-    }
-
-    /** Returns the connection. Reconnects to the same server if the connection was lost. */
-    private synchronized AdminConnection connection() {
-        if (!connection.isOpen()) {
-            try {
-                connection = AdminConnection.open(
-                        connection.connector(),
-                        connection.server(),
-                        settings,
-                        settings.connectTimeout().toNanos());
-            } catch (EndedException failed) {
-                throw failed.toUser();
-            }
-        }
-        return connection;
+        return servers.query(form, ANSWER_NANOS);
     }
 
     private static Lock lock(LockView view) {
