@@ -6,6 +6,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.history.HistoryTask;
+import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.Network;
@@ -169,13 +170,18 @@ public final class ClavigerServer implements AutoCloseable {
     }
 
     private static void halt(Throwable cause) {
-        String advice = "The server halts. Start it again: it recovers everything that was confirmed";
-        if (cause instanceof IOException) {
-            log.error("The data directory cannot be used any more: {}. {}", cause.getMessage(), advice);
-        } else {
-            log.error(advice, cause);
-        }
+        log.error(haltMessage(cause), cause instanceof IOException ? null : cause);
         Runtime.getRuntime().halt(HALTED);
+    }
+
+    static String haltMessage(Throwable cause) {
+        if (cause instanceof ExplainedException) {
+            return "The server halts. Reason: " + cause.getMessage();
+        }
+        String advice = "The server halts. Start it again: it recovers everything that was confirmed";
+        return cause instanceof IOException
+                ? "The data directory cannot be used any more: " + cause.getMessage() + ". " + advice
+                : advice;
     }
 
     /** Returns the addresses of the open fronts. */
