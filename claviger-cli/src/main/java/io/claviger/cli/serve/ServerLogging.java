@@ -69,6 +69,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         appender.setContext(context);
         appender.setTarget(ConsoleTarget.SystemErr.getName());
         appender.setEncoder(encoder);
+        appender.addFilter(new StepDownFilter());
         appender.start();
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         root.detachAndStopAllAppenders();
