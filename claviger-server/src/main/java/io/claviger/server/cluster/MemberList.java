@@ -24,7 +24,12 @@ final class MemberList {
     private volatile @Nullable Change change;
 
     /** A change that is under way. */
-    private record Change(List<Member> former, CompletableFuture<Status> done) {}
+    record Change(List<Member> former, CompletableFuture<Status> done) {
+        /** See {@link MemberList#settled}. JRaft keeps the former members while a new one catches up. */
+        CompletionStage<Boolean> settled(List<Member> members) {
+            return members.equals(former) ? CompletableFuture.completedFuture(true) : done.thenApply(Status::isOk);
+        }
+    }
 
     MemberList(RaftNode node, NodePort port) {
         this.node = node;
@@ -89,8 +94,6 @@ final class MemberList {
      */
     CompletionStage<Boolean> settled() {
         Change current = change;
-        return current == null || node.members().equals(current.former)
-                ? CompletableFuture.completedFuture(true)
-                : current.done.thenApply(Status::isOk);
+        return current == null ? CompletableFuture.completedFuture(true) : current.settled(node.members());
     }
 }
