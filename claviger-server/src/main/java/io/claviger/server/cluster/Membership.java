@@ -2,14 +2,11 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
-import io.claviger.server.cluster.NextStep.Other;
-import io.claviger.server.cluster.NextStep.State;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.security.RareMessage;
-import io.claviger.wire.Request;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides to which cluster this node belongs, and who else does.
+ * Decides to which cluster this node belongs. {@link MemberChanges} adds and removes other nodes later.
  *
  * <p>A cluster is founded once. This needs an answer from every member, and all must name the same members. The node that
  * has data founds the cluster; if none has, the first one by its name does. The founder writes the state into a log of
@@ -44,14 +41,13 @@ final class Membership {
     /** After this many attempts without an invitation, a new node logs that an administrator must add it. */
     private static final int PATIENCE = 10;
 
-    private static final int ANSWER_SECONDS = 2;
+    static final int ANSWER_SECONDS = 2;
 
     /** A node prepares its files before it answers that it joins. */
     private static final int JOIN_SECONDS = 20;
 
     private static final String CARD = "card";
     private static final String JOIN = "join ";
-    private static final String STANDING = "standing ";
     private static final String OK = "ok";
     private static final Logger log = LoggerFactory.getLogger(Membership.class);
 
@@ -179,22 +175,12 @@ final class Membership {
         if (question.startsWith(JOIN)) {
             return join(UUID.fromString(question.substring(JOIN.length())));
         }
-        if (question.startsWith(STANDING)) {
-            return standing(question.substring(STANDING.length())).name();
+        if (question.startsWith(Diagnosis.QUESTION)) {
+            return diagnosis().answer(question);
         }
         Moves search = moves;
         return (search == null ? Optional.<String>empty() : search.answer(question))
                 .orElseGet(() -> otherAnswers.apply(question));
-    }
-
-    /** Returns what another node should know about this one when it finds no leader. */
-    private State standing(String peer) {
-        if (entries.leader().isEmpty() || entries.members().isEmpty()) {
-            return State.WITHOUT_LEADER;
-        }
-        return entries.members().stream().anyMatch(member -> member.peer().equals(peer))
-                ? State.WITH_LEADER
-                : State.WITHOUT_THIS_NODE;
     }
 
     /** Lets a cluster add this node. Returns {@value #OK}, or the reason why not. */
@@ -263,12 +249,7 @@ final class Membership {
     /** Logs what this node waits for, now that a cluster exists without it. <b>Blocks.</b> */
     private void explainWaiting(Map<ServerAddress, Card> cards) throws IOException {
         if (++waited > PATIENCE && directory.group().isEmpty() && obstacle.isDue()) {
-            List<Other> others = new ArrayList<>();
-            for (Map.Entry<ServerAddress, Card> each : cards.entrySet()) {
-                Card card = each.getValue();
-                others.add(new Other(card.node(), card.isInGroup() ? standingAt(each.getKey()) : stateOfNew(card)));
-            }
-            log.warn(NextStep.ofNewNode(config.node(), card().hasData(), others));
+            log.warn(diagnosis().ofNewNode(cards));
         }
     }
 
@@ -340,121 +321,18 @@ final class Membership {
         return members;
     }
 
-    // ------------------------------------------------------------------------------------------ members
-
-    private boolean isInThisCluster(Card card) {
-        return directory.group().map(UUID::toString).equals(Optional.of(card.group()));
-    }
-
     /** Logs the reasons for which the cluster has no leader, or this node does not find it. Returns at once. */
     void explainMissingLeader() {
         CompletableFuture.runAsync(
-                () -> {
-                    List<Other> others = entries.members().stream()
-                            .filter(member -> !member.peer().equals(directory.peer()))
-                            .map(this::examine)
-                            .toList();
-                    log.warn(NextStep.ofMember(config.node(), config.address(), others));
-                },
-                task -> new Thread(task, "claviger-members").start());
+                () -> log.warn(diagnosis().ofMember()), task -> new Thread(task, "claviger-members").start());
     }
 
-    private Other examine(Member member) {
-        try {
-            Card card = ask(member.address());
-            if (!isInThisCluster(card)) {
-                return new Other(member.node(), card.isInGroup() ? State.IN_OTHER_CLUSTER : stateOfNew(card));
-            }
-            State found = standingAt(member.address());
-            boolean isReplaced = found == State.WITHOUT_LEADER && !card.peer().equals(member.peer());
-            return new Other(member.node(), isReplaced ? State.EMPTY : found);
-        } catch (IOException silent) {
-            return new Other(member.node(), State.SILENT, "node " + member.node() + " at " + silent.getMessage());
-        }
-    }
-
-    private static State stateOfNew(Card card) {
-        return card.hasData() ? State.HAS_OWN_DATA : State.EMPTY;
-    }
-
-    private State standingAt(ServerAddress node) throws IOException {
-        String answer = entries.ask(node, STANDING + directory.peer(), ANSWER_SECONDS);
-        return Stream.of(State.values())
-                .filter(known -> known.name().equals(answer))
-                .findFirst()
-                .orElseThrow(() -> new IOException(node + " runs another version of Claviger"));
-    }
-
-    /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */
-    String manage(Request.ManageNodes request) {
-        if (request.node().isEmpty()) {
-            return "";
-        }
-        return request.address().equals(Request.ManageNodes.REMOVE)
-                ? remove(request.node())
-                : letIn(request.node(), request.address());
-    }
-
-    private String remove(String node) {
-        List<Member> known = entries.members();
-        List<Member> others =
-                known.stream().filter(member -> !member.node().equals(node)).toList();
-        if (others.size() == known.size()) {
-            return "there is no node '" + node + "'";
-        }
-        if (others.stream().noneMatch(member -> member.peer().equals(entries.leader()))) {
-            return "node '" + node + "' leads the cluster. Restart it, so that another node leads, and try again";
-        }
-        if (others.size() < ClusterConfig.LEAST_NODES) {
-            return "a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first";
-        }
-        try {
-            entries.setMembers(known, others);
-            log.info("Node {} no longer belongs to the cluster", node);
-            return "";
-        } catch (IOException failed) {
-            return String.valueOf(failed.getMessage());
-        }
-    }
-
-    /** Adds a node, or replaces the member with its name. Returns the problem, or an empty text. <b>Blocks.</b> */
-    private String letIn(String node, String address) {
-        try {
-            List<Member> known = entries.members();
-            Optional<Member> former =
-                    known.stream().filter(member -> member.node().equals(node)).findFirst();
-            if (former.isEmpty() && address.isEmpty()) {
-                return "there is no node '" + node + "'; to add a new one, run: claviger cluster add " + node
-                        + "=HOST:PORT";
-            }
-            ServerAddress where = address.isEmpty()
-                    ? former.orElseThrow().address()
-                    : ServerAddress.parse(address, ClusterConfig.DEFAULT_PORT);
-            Card card = ask(where);
-            if (!card.node().equals(node)) {
-                return "the node at " + where + " is '" + card.node() + "'";
-            }
-            Member next = new Member(card.peer(), where);
-            if (former.filter(member -> member.peer().equals(card.peer())).isPresent()) {
-                // A node that has moved announces its address by itself.
-                boolean hasMoved =
-                        !address.isEmpty() && !entries.joinedMembers().contains(next);
-                return hasMoved ? "" : "node '" + node + "' is a member already";
-            }
-            invite(where);
-            List<Member> members = new ArrayList<>(known);
-            members.removeIf(member -> member.node().equals(node));
-            members.add(next);
-            entries.setMembers(known, members);
-            log.info("Node {} at {} belongs to the cluster now", node, where);
-            return "";
-        } catch (IOException | IllegalArgumentException failed) {
-            return String.valueOf(failed.getMessage());
-        }
+    private Diagnosis diagnosis() {
+        return new Diagnosis(config, this);
     }
 
     /** Makes a node wait for this cluster to add it. */
-    private void invite(ServerAddress node) throws IOException {
+    void invite(ServerAddress node) throws IOException {
         String answer =
                 entries.ask(node, JOIN + directory.group().map(UUID::toString).orElseThrow(), JOIN_SECONDS);
         if (!answer.equals(OK)) {

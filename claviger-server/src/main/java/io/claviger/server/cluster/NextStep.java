@@ -7,39 +7,14 @@ import java.util.stream.Collectors;
 
 /** Words the log message of a node without a leader, with the administrator's next step. */
 final class NextStep {
-    /** The state of another node, as this one finds it. */
-    enum State {
-        SILENT("does not answer"),
-        EMPTY("has lost its data"),
-        HAS_OWN_DATA("has data for a new cluster"),
-        IN_OTHER_CLUSTER("belongs to another cluster"),
-        WITHOUT_LEADER("answers"),
-        WITH_LEADER("has a leader"),
-        WITHOUT_THIS_NODE("has a leader, and does not list this node");
-
-        private final String text;
-
-        State(String text) {
-            this.text = text;
-        }
-
-        private boolean isMember() {
-            return this == WITHOUT_LEADER || hasLeader();
-        }
-
-        private boolean hasLeader() {
-            return this == WITH_LEADER || this == WITHOUT_THIS_NODE;
-        }
-    }
-
     /**
      * Another node.
      *
      * @param text the state with the name of the node, for the log
      */
-    record Other(String node, State state, String text) {
-        Other(String node, State state) {
-            this(node, state, "node " + node + " " + state.text);
+    record Other(String node, NodeState state, String text) {
+        Other(String node, NodeState state) {
+            this(node, state, "node " + node + " " + state.text());
         }
     }
 
@@ -55,22 +30,22 @@ final class NextStep {
     }
 
     private static String stepOfMember(String node, ServerAddress address, List<Other> others) {
-        long members = count(others, State::isMember);
-        if (count(others, State.WITHOUT_THIS_NODE::equals) > 0) {
+        long members = count(others, NodeState::isMember);
+        if (count(others, NodeState.WITHOUT_THIS_NODE::equals) > 0) {
             return "This node was removed or replaced. Stop it, and delete its data directory";
         }
-        if (count(others, State::hasLeader) > 0 || isMajority(1 + members, others)) {
+        if (count(others, NodeState::hasLeader) > 0 || isMajority(1 + members, others)) {
             return "Check that the other nodes can reach this one at " + address;
         }
-        if (isMajority(1 + members + count(others, State.SILENT::equals), others)) {
+        if (isMajority(1 + members + count(others, NodeState.SILENT::equals), others)) {
             return "Start the missing nodes. If they have moved, restart them with all new addresses in --cluster."
                     + " If their data is lost, " + RESTORE;
         }
-        if (count(others, State.HAS_OWN_DATA::equals) > 0) {
+        if (count(others, NodeState.HAS_OWN_DATA::equals) > 0) {
             return "If this node is left over from before a restore, stop it, move its data directory away, and start"
                     + " it again";
         }
-        if (count(others, State.IN_OTHER_CLUSTER::equals) > 0) {
+        if (count(others, NodeState.IN_OTHER_CLUSTER::equals) > 0) {
             return "If this node is left over from before a restore, stop it, move its data directory away, start it"
                     + " again, and run: claviger cluster replace " + node;
         }
@@ -88,7 +63,7 @@ final class NextStep {
                 .map(other -> "node " + other.node)
                 .collect(Collectors.joining(" and "));
         boolean clusterWorks =
-                count(others, State::hasLeader) > 0 || isMajority(count(others, State::isMember), others);
+                count(others, NodeState::hasLeader) > 0 || isMajority(count(others, NodeState::isMember), others);
         if (hasData && clusterWorks) {
             return "This node has data of its own, and a cluster exists. To start a new cluster with this data, stop "
                     + members + ", and start them with empty data directories. To join, empty this node's instead";
@@ -97,7 +72,7 @@ final class NextStep {
             return "This node is new, and the cluster exists. To add it as a member, run: claviger cluster replace "
                     + node;
         }
-        if (hasData || count(others, State.HAS_OWN_DATA::equals) > 0) {
+        if (hasData || count(others, NodeState.HAS_OWN_DATA::equals) > 0) {
             return "The cluster cannot be bootstrapped yet: the former cluster is still on " + members
                     + ". Restart each of these nodes with an empty data directory";
         }
@@ -105,7 +80,7 @@ final class NextStep {
                 + ". If the other data directories are lost, " + RESTORE;
     }
 
-    private static long count(List<Other> others, Predicate<State> condition) {
+    private static long count(List<Other> others, Predicate<NodeState> condition) {
         return others.stream().map(Other::state).filter(condition).count();
     }
 

@@ -23,34 +23,21 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
      */
     record Seen(String name, ServerAddress address, String peer, Optional<NodeReport> report) {}
 
-    private enum State {
-        SILENT,
-        FOREIGN,
-        EMPTY,
-        STARTING,
-        LEADERLESS,
-        FOLLOWS,
-        LEADS
-    }
-
-    private State state(Seen node) {
+    private NodeState state(Seen node) {
         NodeReport report = node.report.orElse(null);
         if (report == null) {
-            return State.SILENT;
+            return NodeState.SILENT;
         }
         Card card = report.card();
-        if (card.isInGroup()
-                && own.card().isInGroup()
-                && !card.group().equals(own.card().group())) {
-            return State.FOREIGN;
-        }
-        if (!card.isInGroup() || (!node.peer.isEmpty() && !node.peer.equals(card.peer()))) {
-            return exists() ? State.EMPTY : State.STARTING;
-        }
-        if (report.leader().isEmpty()) {
-            return State.LEADERLESS;
-        }
-        return report.leads() ? State.LEADS : State.FOLLOWS;
+        boolean isReplaced = !node.peer.isEmpty() && !node.peer.equals(card.peer());
+        NodeState ofMember = report.leader().isEmpty() ? NodeState.WITHOUT_LEADER : NodeState.WITH_LEADER;
+        NodeState state = NodeState.ofOutsider(card, own.card()).orElse(isReplaced ? NodeState.EMPTY : ofMember);
+        // Data of its own is of no use to the cluster.
+        return state == NodeState.HAS_OWN_DATA ? NodeState.EMPTY : state;
+    }
+
+    private boolean leads(Seen node) {
+        return state(node).hasLeader() && node.report.filter(NodeReport::leads).isPresent();
     }
 
     /** Returns whether the first start is over. */
@@ -72,12 +59,13 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
     private String text(Seen node) {
         String text = switch (state(node)) {
             case SILENT -> "does not answer";
-            case FOREIGN -> "belongs to another cluster";
-            case EMPTY -> "has no data. Add it again: claviger cluster replace " + node.name;
-            case STARTING -> "waits for the first start";
-            case LEADERLESS -> "has no leader";
-            case FOLLOWS -> "follows";
-            case LEADS -> "leads";
+            case IN_OTHER_CLUSTER -> "belongs to another cluster";
+            case EMPTY, HAS_OWN_DATA ->
+                exists()
+                        ? "has no data. Add it again: claviger cluster replace " + node.name
+                        : "waits for the first start";
+            case WITHOUT_LEADER -> "has no leader";
+            case WITH_LEADER, WITHOUT_THIS_NODE -> leads(node) ? "leads" : "follows";
         };
         return node.report.filter(report -> report.vitals().diskFull()).isPresent() ? text + ", disk full" : text;
     }
@@ -91,18 +79,16 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
         if (!exists()) {
             return "no majority yet: " + self + " waits for the first start of the cluster. " + obstacle();
         }
-        String leader = names(node -> state(node) == State.LEADS);
+        String leader = names(this::leads);
         if (!leader.isEmpty() && !own.leads()) {
             return "no leader: " + self + apartFrom(leader);
         }
         int needed = nodes.size() / 2 + 1;
-        long voters = nodes.stream()
-                .filter(node -> state(node).compareTo(State.LEADERLESS) >= 0)
-                .count();
+        long voters = nodes.stream().filter(node -> state(node).isMember()).count();
         String missing = Stream.of(
-                        clause(State.SILENT, "does not answer", "do not answer"),
-                        clause(State.EMPTY, "has no data", "have no data"),
-                        clause(State.FOREIGN, "belongs to another cluster", "belong to another cluster"))
+                        clause(NodeState.SILENT, "does not answer", "do not answer"),
+                        clause(NodeState.EMPTY, "has no data", "have no data"),
+                        clause(NodeState.IN_OTHER_CLUSTER, "belongs to another cluster", "belong to another cluster"))
                 .flatMap(Optional::stream)
                 .collect(Collectors.joining(" and "));
         if (voters < needed) {
@@ -114,7 +100,7 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
     }
 
     private String obstacle() {
-        Optional<String> silent = clause(State.SILENT, "does not answer", "do not answer");
+        Optional<String> silent = clause(NodeState.SILENT, "does not answer", "do not answer");
         if (silent.isPresent()) {
             return "That needs all nodes but " + silent.get();
         }
@@ -136,7 +122,7 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
                         + ". Check --listen and the ports and the firewall of " + leader;
     }
 
-    private Optional<String> clause(State state, String ofOne, String ofSeveral) {
+    private Optional<String> clause(NodeState state, String ofOne, String ofSeveral) {
         long count = nodes.stream().filter(node -> state(node) == state).count();
         return count == 0
                 ? Optional.empty()

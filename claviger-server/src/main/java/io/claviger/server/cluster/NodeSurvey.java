@@ -32,7 +32,7 @@ final class NodeSurvey implements ClusterControl {
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-survey", true));
 
     private final ClusterConfig config;
-    private final Membership membership;
+    private final MemberChanges changes;
     private final RaftLog entries;
     private final Supplier<NodeReport> own;
     private final Map<ServerAddress, NodeReport> reports = new ConcurrentHashMap<>();
@@ -42,7 +42,7 @@ final class NodeSurvey implements ClusterControl {
     /** Creates a survey. {@code own} returns the report of this node, and may read files. */
     NodeSurvey(ClusterConfig config, Membership membership, Supplier<NodeReport> own) {
         this.config = config;
-        this.membership = membership;
+        this.changes = new MemberChanges(membership);
         this.entries = membership.log();
         this.own = own;
         this.ownReport = own.get();
@@ -100,7 +100,7 @@ final class NodeSurvey implements ClusterControl {
 
     @Override
     public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
-        return CompletableFuture.supplyAsync(() -> membership.manage(request), THREADS)
+        return CompletableFuture.supplyAsync(() -> changes.manage(request), THREADS)
                 .thenCompose(problem ->
                         askAll().thenApply(asked -> new Response.Nodes(request.sequence(), states(), problem)));
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.NextStep.Other;
-import io.claviger.server.cluster.NextStep.State;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,10 +20,10 @@ class NextStepTest {
             WITHOUT_LEADER    | SILENT            | can reach this one at lock1:7660
             WITHOUT_THIS_NODE | SILENT            | This node was removed
             """)
-    void aMemberWithoutALeaderNamesTheNextStep(State b, State c, String expected) {
+    void aMemberWithoutALeaderNamesTheNextStep(NodeState b, NodeState c, String expected) {
         String message = NextStep.ofMember("a", new ServerAddress("lock1", 7660), others(b, c));
         assertThat(message).contains(expected);
-        assertThat(message.contains("removed")).isEqualTo(b == State.WITHOUT_THIS_NODE);
+        assertThat(message.contains("removed")).isEqualTo(b == NodeState.WITHOUT_THIS_NODE);
     }
 
     @ParameterizedTest
@@ -36,13 +35,13 @@ class NextStepTest {
             true  | EMPTY             | WITHOUT_LEADER    | the former cluster is still on node c.
             true  | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | stop node b and node c
             """)
-    void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, State b, State c, String expected) {
+    void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, NodeState b, NodeState c, String expected) {
         String message = NextStep.ofNewNode("a", hasData, others(b, c));
         assertThat(message).contains(expected);
         assertThat(message.contains("cluster replace")).isEqualTo(expected.contains("cluster replace"));
     }
 
-    private static List<Other> others(State b, State c) {
+    private static List<Other> others(NodeState b, NodeState c) {
         return List.of(new Other("b", b), new Other("c", c));
     }
 }

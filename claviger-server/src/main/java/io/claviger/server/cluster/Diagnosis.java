@@ -1,0 +1,85 @@
+package io.claviger.server.cluster;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.NextStep.Other;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Examines the other nodes for the log of a node without a leader. Thread-safe. */
+final class Diagnosis {
+    /** The start of the question that {@link #answer} answers. The id of the asking node follows. */
+    static final String QUESTION = "standing ";
+
+    private final ClusterConfig config;
+    private final Membership membership;
+    private final RaftLog entries;
+
+    Diagnosis(ClusterConfig config, Membership membership) {
+        this.config = config;
+        this.membership = membership;
+        this.entries = membership.log();
+    }
+
+    /** Explains why this member finds no leader. <b>Blocks.</b> */
+    String ofMember() {
+        Card own = membership.card();
+        List<Other> others = entries.members().stream()
+                .filter(member -> !member.peer().equals(own.peer()))
+                .map(member -> examine(member, own))
+                .toList();
+        return NextStep.ofMember(config.node(), config.address(), others);
+    }
+
+    /** Explains what this node waits for, now that a cluster exists without it. <b>Blocks.</b> */
+    String ofNewNode(Map<ServerAddress, Card> cards) throws IOException {
+        Card own = membership.card();
+        List<Other> others = new ArrayList<>();
+        for (Map.Entry<ServerAddress, Card> each : cards.entrySet()) {
+            others.add(new Other(each.getValue().node(), stateAt(each.getKey(), each.getValue(), own)));
+        }
+        return NextStep.ofNewNode(config.node(), own.hasData(), others);
+    }
+
+    private Other examine(Member member, Card own) {
+        try {
+            Card card = membership.ask(member.address());
+            NodeState found = stateAt(member.address(), card, own);
+            boolean isReplaced =
+                    found == NodeState.WITHOUT_LEADER && !card.peer().equals(member.peer());
+            return new Other(member.node(), isReplaced ? NodeState.EMPTY : found);
+        } catch (IOException silent) {
+            return new Other(member.node(), NodeState.SILENT, "node " + member.node() + " at " + silent.getMessage());
+        }
+    }
+
+    private NodeState stateAt(ServerAddress node, Card card, Card own) throws IOException {
+        Optional<NodeState> outsider = NodeState.ofOutsider(card, own);
+        if (outsider.isPresent()) {
+            return outsider.get();
+        }
+        String answer = entries.ask(node, QUESTION + own.peer(), Membership.ANSWER_SECONDS);
+        return Stream.of(NodeState.values())
+                .filter(known -> known.name().equals(answer))
+                .findFirst()
+                .orElseThrow(() -> new IOException(node + " runs another version of Claviger"));
+    }
+
+    String answer(String question) {
+        return standing(question.substring(QUESTION.length())).name();
+    }
+
+    /** Returns what another node should know about this one when it finds no leader. */
+    private NodeState standing(String peer) {
+        if (entries.leader().isEmpty() || entries.members().isEmpty()) {
+            return NodeState.WITHOUT_LEADER;
+        }
+        return entries.members().stream().anyMatch(member -> member.peer().equals(peer))
+                ? NodeState.WITH_LEADER
+                : NodeState.WITHOUT_THIS_NODE;
+    }
+}
