@@ -54,7 +54,8 @@ class ChartTest(unittest.TestCase):
         self.folder = Path(folder.name)
 
     def run_here(self, *command, **variables):
-        return subprocess.run(command, cwd=self.folder, env=os.environ | variables, capture_output=True, text=True, timeout=120, check=False)
+        environment = os.environ | variables
+        return subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=120, check=False)
 
     def render(self, values, *options):
         chart = str(ROOT / "deploy/helm")
