@@ -24,7 +24,7 @@ interface LockService extends AutoCloseable {
     /**
      * Opens the service with the given name.
      *
-     * @param name {@code claviger}, {@code redis} or {@code postgres}
+     * @param name {@code claviger}, {@code redis}, {@code postgres} or {@code etcd}
      * @param address a URI for Claviger, a port on 127.0.0.1 for the others
      * @throws IllegalArgumentException if there is no such service
      */
@@ -33,7 +33,9 @@ interface LockService extends AutoCloseable {
             case "claviger" -> new ClavigerService(address);
             case "redis" -> new RedisService(Integer.parseInt(address));
             case "postgres" -> new PostgresService(Integer.parseInt(address));
-            default -> throw new IllegalArgumentException("service is claviger, redis or postgres, not '" + name + "'");
+            case "etcd" -> new EtcdService(Integer.parseInt(address));
+            default ->
+                throw new IllegalArgumentException("service is claviger, redis, postgres or etcd, not '" + name + "'");
         };
     }
 }
