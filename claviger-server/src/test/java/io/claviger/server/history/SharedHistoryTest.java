@@ -68,6 +68,7 @@ class SharedHistoryTest {
 
     private static void lose(History history, String lock) {
         history.ended(new EndedGrant(lock, new OwnerKey(1, 2), 7, "backup", 0, EndedGrant.Cause.LEASE_EXPIRED));
+        history.applied();
     }
 
     private static List<String> locks(History history) {
