@@ -3,11 +3,14 @@ package io.claviger.server.wire;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.sequencer.Sequencer;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -51,6 +54,11 @@ public final class NativeSessions {
 
     ServerStatus status() {
         return status;
+    }
+
+    /** Asks the cluster, which answers on a thread of its own. The stage completes on the confining thread. */
+    CompletionStage<Response.Nodes> askCluster(Request.ManageNodes request) {
+        return status.cluster().answer(request).whenCompleteAsync((nodes, failure) -> {}, turns);
     }
 
     long nextId() {

@@ -481,7 +481,7 @@ public final class NativeStream {
     private void ask(Request question) {
         asking = true;
         CompletionStage<? extends Response> stage = question instanceof Request.ManageNodes manage
-                ? sessions.status().cluster().answer(manage)
+                ? sessions.askCluster(manage)
                 : sessions.sequencer()
                         .query(new Questions(sessions.status(), session, out.isSameUser()).read(question));
         Sequencer.pass(

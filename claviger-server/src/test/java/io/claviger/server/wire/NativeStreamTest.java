@@ -27,6 +27,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -264,6 +266,42 @@ class NativeStreamTest {
         assertThat(one.ended).isTrue();
         assertThat(one.kinds()).containsExactly("Closed");
         assertThat(sequencer.machine.sessionCount()).as("the session lives on").isEqualTo(2);
+    }
+
+    @Test
+    void anAnswerOfTheClusterTouchesTheStreamOnlyInATurn() {
+        CompletableFuture<Response.Nodes> first = new CompletableFuture<>();
+        CompletableFuture<Response.Nodes> second = new CompletableFuture<>();
+        ClusterControl cluster = new ClusterControl() {
+            @Override
+            public CompletionStage<Response.Nodes> answer(Request.ManageNodes request) {
+                return request.sequence() == 1 ? first : second;
+            }
+
+            @Override
+            public List<Node> nodes() {
+                return List.of();
+            }
+        };
+        ServerStatus status = new ServerStatus("1", "replicated", 0, List.of(), history, cluster);
+        FakeClient admin = new FakeClient(
+                new NativeSessions(sequencer, counter::incrementAndGet, () -> key(1), sequencer::later, status),
+                sequencer::turn);
+        admin.frame(1, new Request.Administer("", "maria on bastion"));
+        admin.take();
+
+        admin.frame(2, Request.ManageNodes.list(1));
+        first.complete(new Response.Nodes(1, List.of(), ""));
+        admin.stream.ready();
+        assertThat(admin.kinds()).isEmpty();
+        sequencer.turn();
+        assertThat(admin.kinds()).containsExactly("1 Nodes");
+
+        admin.frame(3, Request.ManageNodes.list(2));
+        second.completeExceptionally(new IllegalStateException("stopped"));
+        assertThat(admin.ended).isFalse();
+        sequencer.turn();
+        assertThat(admin.kinds()).containsExactly("Closed");
     }
 
     @Test
