@@ -323,8 +323,13 @@ final class Membership {
 
     /** Logs the reasons for which the cluster has no leader, or this node does not find it. Returns at once. */
     void explainMissingLeader() {
-        CompletableFuture.runAsync(
-                () -> log.warn(diagnosis().ofMember()), task -> new Thread(task, "claviger-members").start());
+        CompletableFuture.supplyAsync(diagnosis()::ofMember, task -> new Thread(task, "claviger-members").start())
+                .thenAccept(reasons -> {
+                    // Asking silent nodes takes seconds, in which an election may have succeeded.
+                    if (entries.leader().isEmpty()) {
+                        log.warn(reasons);
+                    }
+                });
     }
 
     private Diagnosis diagnosis() {

@@ -39,7 +39,7 @@ final class NextStep {
         }
         if (isMajority(1 + members + count(others, NodeState.SILENT::equals), others)) {
             return "Start the missing nodes. If they have moved, restart them with all new addresses in --cluster."
-                    + " If their data is lost, " + RESTORE;
+                    + " If they run an older version, upgrade them. If their data is lost, " + RESTORE;
         }
         if (count(others, NodeState.HAS_OWN_DATA::equals) > 0) {
             return "If this node is left over from before a restore, stop it, move its data directory away, and start"

@@ -31,9 +31,7 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
         Card card = report.card();
         boolean isReplaced = !node.peer.isEmpty() && !node.peer.equals(card.peer());
         NodeState ofMember = report.leader().isEmpty() ? NodeState.WITHOUT_LEADER : NodeState.WITH_LEADER;
-        NodeState state = NodeState.ofOutsider(card, own.card()).orElse(isReplaced ? NodeState.EMPTY : ofMember);
-        // Data of its own is of no use to the cluster.
-        return state == NodeState.HAS_OWN_DATA ? NodeState.EMPTY : state;
+        return NodeState.ofOutsider(card, own.card()).orElse(isReplaced ? NodeState.EMPTY : ofMember);
     }
 
     private boolean leads(Seen node) {
@@ -60,14 +58,18 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
         String text = switch (state(node)) {
             case SILENT -> "does not answer";
             case IN_OTHER_CLUSTER -> "belongs to another cluster";
-            case EMPTY, HAS_OWN_DATA ->
-                exists()
-                        ? "has no data. Add it again: claviger cluster replace " + node.name
-                        : "waits for the first start";
+            case EMPTY -> exists() ? "has no data. " + stepForEmpty(node) : "waits for the first start";
+            case HAS_OWN_DATA -> exists() ? "has data for a new cluster. Read its log" : "waits for the first start";
             case WITHOUT_LEADER -> "has no leader";
             case WITH_LEADER, WITHOUT_THIS_NODE -> leads(node) ? "leads" : "follows";
         };
         return node.report.filter(report -> report.vitals().diskFull()).isPresent() ? text + ", disk full" : text;
+    }
+
+    private String stepForEmpty(Seen node) {
+        return nodes.stream().anyMatch(this::leads)
+                ? "Add it again: claviger cluster replace " + node.name
+                : "Without a leader, see recovery.md in the manual";
     }
 
     /**
@@ -88,6 +90,7 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
         String missing = Stream.of(
                         clause(NodeState.SILENT, "does not answer", "do not answer"),
                         clause(NodeState.EMPTY, "has no data", "have no data"),
+                        clause(NodeState.HAS_OWN_DATA, "has data for a new cluster", "have data for a new cluster"),
                         clause(NodeState.IN_OTHER_CLUSTER, "belongs to another cluster", "belong to another cluster"))
                 .flatMap(Optional::stream)
                 .collect(Collectors.joining(" and "));
@@ -111,8 +114,12 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
     }
 
     private String apartFrom(String leader) {
+        if (own.card().hasData()) {
+            return " has data for a new cluster but " + leader + " leads another one. Read the log of "
+                    + own.card().node();
+        }
         if (!own.card().isInGroup()) {
-            return " is new and " + leader + " leads without it. Add it with claviger cluster replace "
+            return " is new and " + leader + " leads without it. If this lasts: add it with claviger cluster replace "
                     + own.card().node() + " or with claviger cluster add";
         }
         return own.leader().isEmpty()

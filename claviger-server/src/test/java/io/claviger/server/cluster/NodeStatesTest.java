@@ -51,6 +51,25 @@ class NodeStatesTest {
     }
 
     @Test
+    void replaceIsAdvisedOnlyIfThatCanWork() {
+        Seen empty = node("c", "", "", false);
+        assertThat(of(member("a", "a-1"), member("b", "a-1"), empty)
+                        .states()
+                        .get(2)
+                        .state())
+                .endsWith("cluster replace c");
+        assertThat(of(member("a", ""), silent("b"), empty).states().get(2).state())
+                .contains("recovery.md")
+                .doesNotContain("replace");
+
+        NodeReport report = new NodeReport(new Card("c", "c-2", "a,b,c", "", true, ""), "", new Vitals(1, 2, false));
+        Seen restored = new Seen("c", new ServerAddress("c", 1), "c-1", Optional.of(report));
+        NodeStates states = of(restored, member("a", "a-1"), member("b", "a-1"));
+        assertThat(states.states().get(0).state()).startsWith("has data for a new cluster");
+        assertThat(states.outage()).contains("has data for a new cluster").doesNotContain("replace");
+    }
+
+    @Test
     void aMajorityIsNotReportedAsMissing() {
         assertThat(of(member("a", ""), member("b", ""), silent("c")).outage())
                 .startsWith("no leader yet: node a waits for an election while c does not answer");
