@@ -105,11 +105,15 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full") // starts a dozen programs at low priority
+    @Tag("full") // starts a dozen programs
     void theFirstStartAfterAMove_makesTheArchiveAnew() throws Exception {
         Path home = copy("moved");
-        assertThat(run(home, Map.of(), "claviger", "--version").await().status())
-                .isZero();
+        // At a low priority, the programs would get no CPU time beside the other tests.
+        Path nice = Files.createDirectory(home.resolveSibling("tools")).resolve("nice");
+        Files.writeString(nice, "#!/bin/sh\n: >\"$0.used\"\nexec \"$@\"\n");
+        assertThat(nice.toFile().setExecutable(true)).isTrue();
+        Map<String, String> path = Map.of("PATH", nice.getParent() + ":" + System.getenv("PATH"));
+        assertThat(run(home, path, "claviger", "--version").await().status()).isZero();
         Path madeFor = home.resolve("lib/claviger.jsa.for");
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!Files.exists(madeFor) || Files.size(madeFor) == 0) {
@@ -119,6 +123,7 @@ class LauncherE2eTest {
             Thread.sleep(100);
         }
         assertThat(Files.readString(madeFor)).endsWith(home.toRealPath() + "\n");
+        assertThat(nice.resolveSibling("nice.used")).exists();
         assertArchiveIsUsed(home);
     }
 
