@@ -181,8 +181,8 @@ final class AdminServers {
         if (serversAnswerPings) {
             return ClientSettings.PING_NANOS << Math.min(Math.max(doublings, servers.silences()), MAX_REPEATS);
         }
-        // The servers may be too old to answer pings.
-        return several && !servers.wasAnySilent() ? ClientSettings.FIRST_SILENCE_NANOS : AdminConnection.NO_PING_LIMIT;
+        // The servers may be too old to answer pings, so only one is left early.
+        return several && !servers.wasAnySilent() ? ClientSettings.PING_NANOS : AdminConnection.NO_PING_LIMIT;
     }
 
     private static void pause(long millis) {

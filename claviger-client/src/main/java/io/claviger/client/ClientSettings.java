@@ -23,9 +23,6 @@ record ClientSettings(
     /** A server that accepted the connection may take this many connect timeouts for its first response. */
     static final int FIRST_RESPONSE_FACTOR = 3;
 
-    /** How long the first of several servers may be silent before the next one is tried: 2.5 s, more than a password can be delayed. */
-    static final long FIRST_SILENCE_NANOS = 2_500_000_000L;
-
     /** How long one of several servers may take to answer a ping, unless it was silent before: 1 s. */
     static final long PING_NANOS = 1_000_000_000L;
 

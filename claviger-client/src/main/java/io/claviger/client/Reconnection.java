@@ -40,6 +40,9 @@ final class Reconnection {
     /** How long one of several servers may take to accept the client if it is known to run: 5 s. */
     private static final long SLOW_NANOS = 5_000_000_000L;
 
+    /** How long the first of several old servers may be silent in a reconnection: 2.5 s, more than a password can be delayed. */
+    private static final long FIRST_SILENCE_NANOS = 2_500_000_000L;
+
     /** These limits double each time that a server exceeds them, but only this often. */
     private static final int MAX_DOUBLINGS = 3;
 
@@ -263,9 +266,12 @@ final class Reconnection {
             if (!runs && pingedAttempt != 0 && opened.isDone()) {
                 return ClientSettings.PING_NANOS << doublings;
             }
-            // The servers may be too old to answer pings.
-            long first = runs || servers.wasAnySilent() ? Long.MAX_VALUE : ClientSettings.FIRST_SILENCE_NANOS;
-            return Math.min(first, opened.isDone() ? SLOW_NANOS << doublings : patient);
+            // The servers may be too old to answer pings, so only one is left early.
+            boolean mayLeave = !runs && !servers.wasAnySilent();
+            if (!opened.isDone()) {
+                return mayLeave ? ClientSettings.PING_NANOS : patient;
+            }
+            return mayLeave ? FIRST_SILENCE_NANOS : SLOW_NANOS << doublings;
         }
     }
 

@@ -133,7 +133,7 @@ class FailoverTest {
         network.freezeNode(A, true);
         CompletableFuture<Void> opened =
                 network.unopened(RemoteConfig.builder().servers(NODES)).backend.open();
-        assertThat(millisUntil(opened::isDone, 20_000)).isLessThan(3_000);
+        assertThat(millisUntil(opened::isDone, 20_000)).isLessThan(1_500);
         assertThat(opened).isCompleted();
     }
 
