@@ -72,17 +72,13 @@ class DurableServerE2eTest {
 
     @Test
     @Tag("full")
-    void S18_L3_locksOfTextClientsAreFreeSomeTimeAfterARestart() throws Exception {
+    void L3_textClientsLoseTheirLocksAtARestart() throws Exception {
         try (Program first = serve().awaitOut("ready")) {
             assertThat(Program.ask(port, "lock,name:a,half-close:keep")).startsWith("ok");
             first.signal("KILL");
         }
         try (Program second = serve().awaitOut("ready")) {
-            assertThat(Program.ask(port, "lock,name:a")).startsWith("not-granted");
-            assertThat(claviger("run", "--wait", "40s", "a", "--", "true")
-                            .await()
-                            .status())
-                    .isZero();
+            assertThat(Program.ask(port, "lock,name:a")).startsWith("ok");
             assertThat(second.terminate().status()).isZero();
         }
     }

@@ -439,6 +439,11 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     }
 
     @Override
+    public boolean isShared() {
+        return true;
+    }
+
+    @Override
     public int maxPending() {
         return MAX_PENDING;
     }

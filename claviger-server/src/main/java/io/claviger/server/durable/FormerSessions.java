@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * Ends the sessions that were bound to connections of an earlier server: of the former leader, or of this server before
  * its restart. Their clients may still rely on their grants, because a frozen or vanished server closes no connection.
  *
- * <p>Waiters end at once. A grant with a lease ends with its lease (S17), and one without after
- * {@link BoundSessions#KEPT_AFTER_TAKEOVER} (S18). A session ends after its last grant. Nothing of this is stored, so
+ * <p>Waiters end at once. A grant with a lease ends with its lease (S17), and one without
+ * {@link BoundSessions#KEPT_AFTER_TAKEOVER} after a failover (S18), or at once after a restart. A session ends after its last grant. Nothing of this is stored, so
  * the next server starts from the beginning. Confined to the engine's thread.
  */
 final class FormerSessions {
@@ -47,8 +47,9 @@ final class FormerSessions {
      * Takes over the sessions that exist now.
      *
      * @param keptLease the lease for the grants of {@link SessionKind#KEPT} sessions that have none
+     * @param isFailover false after the restart of a single server, whose former process has closed its connections
      */
-    void takeOver(Duration keptLease) {
+    void takeOver(Duration keptLease, boolean isFailover) {
         for (SessionView session : machine.sessions()) {
             if (session.kind() == SessionKind.CONNECTION) {
                 sessions.add(session.id());
@@ -61,8 +62,12 @@ final class FormerSessions {
                 sequencer.submit(new Command.Withdraw(Origin.unnumbered(claim.session()), claim.key()));
             }
         }
+        if (isFailover) {
+            later(this::endGrantsWithoutLease, BoundSessions.KEPT_AFTER_TAKEOVER.toNanos());
+        } else {
+            endGrantsWithoutLease();
+        }
         sweep();
-        later(this::endGrantsWithoutLease, BoundSessions.KEPT_AFTER_TAKEOVER.toNanos());
     }
 
     private void endGrantsWithoutLease() {

@@ -123,7 +123,7 @@ public final class ReplicatedSequencer implements Sequencer {
         if (!machine.limits().equals(limits)) {
             submit(limits);
         }
-        new FormerSessions(this, machine, time, () -> closed).takeOver(keptLease);
+        new FormerSessions(this, machine, time, () -> closed).takeOver(keptLease, entries.isShared());
         armTimer(machine.nowNanos());
         beat();
     }

@@ -61,6 +61,11 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     CompletionStage<Void> append(byte[] entry);
 
+    /** Returns whether other servers lead this log too. Then a former leader may be frozen, with its connections open. */
+    default boolean isShared() {
+        return false;
+    }
+
     /**
      * Returns how many entries may be pending. A log for which each entry is expensive returns a small number. Then more
      * commands share an entry.

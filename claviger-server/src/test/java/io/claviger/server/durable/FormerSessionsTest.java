@@ -44,6 +44,11 @@ class FormerSessionsTest {
     }
 
     private void failOver() {
+        log.shared = true;
+        restart();
+    }
+
+    private void restart() {
         sequencer.resign();
         sequencer = start();
         turn();
@@ -130,6 +135,20 @@ class FormerSessionsTest {
         passSeconds(2);
         assertThat(look(LockMachine::lockCount)).isOne();
         assertThat(isTaken("leased")).isTrue();
+    }
+
+    @Test
+    void S17_L3_afterTheRestartOfASingleServer_onlyGrantsWithALeaseStay() {
+        connect(2);
+        acquire(1, "alone", 0, Renewing.BY_KEY);
+        acquire(2, "beside", 0, Renewing.BY_KEY);
+        acquire(2, "leased", 60, Renewing.BY_KEY);
+        restart();
+        assertThat(look(LockMachine::lockCount)).isOne();
+        passSeconds(59);
+        assertThat(isTaken("leased")).isTrue();
+        passSeconds(3);
+        assertThat(look(LockMachine::sessionCount)).isZero();
     }
 
     @Test

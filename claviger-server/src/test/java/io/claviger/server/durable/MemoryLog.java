@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A log in memory. The test decides when entries become durable. */
 final class MemoryLog implements ReplicatedLog {
+    boolean shared;
     final List<byte[]> durable = new ArrayList<>();
     private final ArrayDeque<byte[]> waiting = new ArrayDeque<>();
     private final ArrayDeque<CompletableFuture<Void>> futures = new ArrayDeque<>();
@@ -67,4 +68,9 @@ final class MemoryLog implements ReplicatedLog {
 
     @Override
     public void close() {}
+
+    @Override
+    public boolean isShared() {
+        return shared;
+    }
 }

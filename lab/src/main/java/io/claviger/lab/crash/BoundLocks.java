@@ -44,14 +44,20 @@ final class BoundLocks implements AutoCloseable {
         prefix = PREFIX + round;
     }
 
-    /** Takes the locks from the server with these ports. */
-    void acquire(int textPort, int grpcPort) throws IOException, InterruptedException {
+    /**
+     * Takes the locks from the server with these ports.
+     *
+     * @param isCluster whether to take locks without a lease too. The restart of a single server frees them at once
+     */
+    void acquire(int textPort, int grpcPort, boolean isCluster) throws IOException, InterruptedException {
         lockWithText(textPort, prefix + "-text-lease", "S17", ",lease:" + KEPT.toSeconds());
-        lockWithText(textPort, prefix + "-text", "S18", "");
         LdlmClient ldlm = LdlmClient.builder("127.0.0.1:" + grpcPort).retries(0).connect();
         connections.add(ldlm::close);
         hold(ldlm.tryLock(prefix + "-ldlm-timeout", LdlmOptions.DEFAULT.withLockTimeout(KEPT)), "S17");
-        hold(ldlm.tryLock(lastName()), "S18");
+        if (isCluster) {
+            lockWithText(textPort, prefix + "-text", "S18", "");
+            hold(ldlm.tryLock(lastName()), "S18");
+        }
     }
 
     /** Returns the name of the lock that its holder relies on for ever, unless it notices a silent server. */

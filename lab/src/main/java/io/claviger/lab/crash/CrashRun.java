@@ -301,7 +301,7 @@ public final class CrashRun {
             server.chooseVictim(leader);
             BoundLocks locks = new BoundLocks(round + "-" + attempt);
             try {
-                locks.acquire(server.port(), server.grpcPort());
+                locks.acquire(server.port(), server.grpcPort(), server.isCluster());
                 if (leader.equals(server.awaitLeader(false, LIMIT_SECONDS))) {
                     return locks;
                 }
