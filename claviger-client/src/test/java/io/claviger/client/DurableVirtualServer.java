@@ -72,6 +72,12 @@ final class DurableVirtualServer implements VirtualServer {
         return files.size();
     }
 
+    @Override
+    public void failOver() {
+        files.shared = true;
+        restart();
+    }
+
     void fullDisk(boolean full) {
         log.setFull(full);
     }

@@ -343,7 +343,7 @@ class LostContactTest extends VirtualFixture {
         VirtualClient c = network.unopened(RemoteConfig.builder().servers(two));
         c.holdUp(true);
         CompletableFuture<Void> opened = c.backend.open();
-        passSeconds(2.4);
+        passSeconds(0.9);
         assertThat(c.connections).hasValue(1);
         passSeconds(0.2);
         assertThat(c.connections).hasValue(2);

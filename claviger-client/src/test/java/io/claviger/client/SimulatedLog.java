@@ -24,6 +24,9 @@ final class SimulatedLog implements ReplicatedLog {
         private long writeNanos;
         private boolean full;
 
+        /** Whether another node of a cluster has taken over. */
+        boolean shared;
+
         int size() {
             return entries.size();
         }
@@ -131,6 +134,11 @@ final class SimulatedLog implements ReplicatedLog {
             throw new IllegalStateException("not started");
         }
         return started;
+    }
+
+    @Override
+    public boolean isShared() {
+        return files.shared;
     }
 
     @Override

@@ -218,7 +218,7 @@ final class VirtualNetwork implements ContractBackend {
                     link.cut();
                 }
             }));
-            server.restart();
+            server.failOver();
         });
         settle();
     }

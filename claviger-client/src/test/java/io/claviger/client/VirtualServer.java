@@ -9,4 +9,9 @@ interface VirtualServer extends Sequencer {
 
     /** Kills the process and starts it again. */
     void restart();
+
+    /** Lets another node of a cluster continue. */
+    default void failOver() {
+        restart();
+    }
 }
