@@ -143,7 +143,8 @@ class LdlmFaultsTest {
 
     @Test
     void unlockDoesNotHangBehindRenewalsOfAServerThatIsGone() throws Exception {
-        try (LdlmClient own = builder().retries(0).connect()) {
+        // Otherwise the first failed renewal would end the lock, and with it the renewals.
+        try (LdlmClient own = builder().retries(0).locksOutliveConnection(true).connect()) {
             LdlmLock lock = own.lock("x", LdlmOptions.DEFAULT.withLockTimeout(Duration.ofSeconds(3)));
             proxy.refuse();
             proxy.cut(Ending.RST);
