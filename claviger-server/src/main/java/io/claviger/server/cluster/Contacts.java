@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/** What this node has last heard from each member. Thread-safe. */
+/** The latest contact of this node with each member. Thread-safe. */
 final class Contacts {
     /** A member that was silent for longer cannot take the lead: 500 ms, which are five heartbeats. */
     private static final long PRESENT_NANOS = 500_000_000L;
