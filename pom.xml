@@ -27,6 +27,7 @@
     <module>claviger-micrometer</module>
     <module>claviger-server</module>
     <module>claviger-client</module>
+    <module>claviger-postgresql</module>
     <module>claviger-shedlock</module>
     <module>claviger-spring-boot-starter</module>
     <module>claviger-cli</module>

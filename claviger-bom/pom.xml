@@ -70,6 +70,11 @@
       </dependency>
       <dependency>
         <groupId>io.claviger</groupId>
+        <artifactId>claviger-postgresql</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.claviger</groupId>
         <artifactId>claviger-server</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -175,7 +180,9 @@
                 <include>io/claviger/*.java</include>
                 <include>io/claviger/kv/*.java</include>
                 <include>io/claviger/election/*.java</include>
+                <include>io/claviger/once/*.java</include>
                 <include>io/claviger/client/*.java</include>
+                <include>io/claviger/postgresql/*.java</include>
                 <include>io/claviger/dynamodb/*.java</include>
                 <include>io/claviger/ldlm/*.java</include>
                 <include>io/claviger/fence/*.java</include>
@@ -205,6 +212,7 @@
                 <exclude>io/claviger/spi/GrantFuture.java</exclude>
                 <exclude>io/claviger/spi/HandOffText.java</exclude>
                 <exclude>io/claviger/spi/LockedRun.java</exclude>
+                <exclude>io/claviger/spi/LossListeners.java</exclude>
                 <exclude>io/claviger/spi/Refusals.java</exclude>
                 <exclude>io/claviger/spi/SendTime.java</exclude>
                 <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>

@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>io.claviger</groupId>
+      <artifactId>claviger-postgresql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
       <artifactId>claviger-dynamodb</artifactId>
     </dependency>
     <!-- What the SDK's chain of credentials finds by name: roles, web identities, single sign-on, and how it asks for them. -->

@@ -48,6 +48,11 @@
     </dependency>
     <dependency>
       <groupId>io.claviger</groupId>
+      <artifactId>claviger-postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
       <artifactId>claviger-server</artifactId>
       <scope>test</scope>
     </dependency>

@@ -34,6 +34,10 @@
     </dependency>
     <dependency>
       <groupId>io.claviger</groupId>
+      <artifactId>claviger-postgresql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
       <artifactId>claviger-fence</artifactId>
     </dependency>
     <dependency>

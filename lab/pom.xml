@@ -41,6 +41,10 @@
     </dependency>
     <dependency>
       <groupId>io.claviger</groupId>
+      <artifactId>claviger-postgresql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
       <artifactId>claviger-testkit</artifactId>
     </dependency>
     <dependency>

@@ -1,0 +1,55 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.claviger</groupId>
+    <artifactId>claviger-parent</artifactId>
+    <version>0.1.0</version>
+  </parent>
+
+  <artifactId>claviger-postgresql</artifactId>
+  <name>Claviger on PostgreSQL</name>
+  <description>Locks and records in a PostgreSQL database.</description>
+
+  <properties>
+    <module.name>io.claviger.postgresql</module.name>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

@@ -1,0 +1,5 @@
+/** Locks and records in a PostgreSQL database. */
+@NullMarked
+package io.claviger.postgresql;
+
+import org.jspecify.annotations.NullMarked;
