@@ -173,7 +173,7 @@ final class BackendKeyValues implements KeyValueStore {
     @Override
     public KeyValueStore ifHolding(Lease lease) {
         return new BackendKeyValues(
-                backend, executor, Optional.of(new WriteGuard.OfLease(ReportingLease.unwrap(lease))));
+                backend, executor, Optional.of(new WriteGuard.OfLease(ReportingLease.unwrap(PoolLease.unwrap(lease)))));
     }
 
     @Override

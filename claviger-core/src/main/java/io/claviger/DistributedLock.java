@@ -10,7 +10,7 @@ import java.util.concurrent.locks.Lock;
  * semaphore or a reader-writer lock takes a number of permits, and other holders can take the rest.
  *
  * <p>Thread-safe. The object itself holds nothing: keep it, or create a new one for each use. The lock is not
- * reentrant: a holder that acquires it again waits for itself.
+ * reentrant: a holder that acquires it again waits for itself. {@link #asReentrantLock} returns a view that is.
  *
  * <p>The methods with a timeout return an empty {@link Optional} when the limit has passed. The request is then
  * withdrawn, and nothing stays behind (SPEC L5, S9).
@@ -85,4 +85,13 @@ public interface DistributedLock {
      * throws {@link LeaseLostException}.
      */
     Lock asJavaLock();
+
+    /**
+     * Returns a view of this lock as a {@link Lock} that belongs to a thread, and that this thread can lock again.
+     *
+     * <p>With the default implementation, only the views of this object share their counts.
+     */
+    default ReentrantDistributedLock asReentrantLock() {
+        return new ReentrantDistributedLock(this, this, new ReentrantDistributedLock.Mode(1, 1));
+    }
 }

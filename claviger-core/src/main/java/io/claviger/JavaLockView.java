@@ -15,10 +15,10 @@ import java.util.concurrent.locks.Lock;
 final class JavaLockView implements Lock {
     private record Held(Lease lease, Thread taker) {}
 
-    private final BackendLock lock;
+    private final RequestedLock lock;
     private final ConcurrentLinkedDeque<Held> leases = new ConcurrentLinkedDeque<>();
 
-    JavaLockView(BackendLock lock) {
+    JavaLockView(RequestedLock lock) {
         this.lock = lock;
     }
 

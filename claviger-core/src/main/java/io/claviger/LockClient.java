@@ -2,9 +2,12 @@ package io.claviger;
 
 import io.claviger.election.LeaderElection;
 import io.claviger.kv.KeyValueStore;
+import io.claviger.once.CalendarPeriod;
+import io.claviger.once.Once;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockedRun;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -95,6 +98,40 @@ public interface LockClient extends AutoCloseable {
      * @throws UnsupportedOperationException if the backend lacks {@link Capability#READ_WRITE_LOCKS}
      */
     DistributedReadWriteLock readWriteLock(String name, LockOptions options);
+
+    /** Returns a pool of named items. A grant lasts until it is released or this client is closed. */
+    default Pool pool(String name, Collection<String> items) {
+        return pool(name, items, LockOptions.DEFAULT);
+    }
+
+    /**
+     * Returns a pool of named items.
+     *
+     * @param options how an item is held
+     * @throws IllegalArgumentException if the name or the items are not allowed; see {@link Pool#check}
+     * @throws UnsupportedOperationException if the backend lacks {@link Capability#FIFO_QUEUE},
+     *     {@link Capability#SEMAPHORES} or {@link Capability#KEY_VALUE}
+     */
+    default Pool pool(String name, Collection<String> items, LockOptions options) {
+        return new Pool(this, name, items, options);
+    }
+
+    /**
+     * Returns a job that succeeds once for a key. Its record stays until it is forgotten.
+     *
+     * @param name the name of the job and of its lock
+     * @param key identifies the run, such as a version or the number of an invoice
+     * @throws IllegalArgumentException if the name or the key is not allowed; see {@link Once#check}
+     * @throws UnsupportedOperationException if the backend lacks {@link Capability#KEY_VALUE}
+     */
+    default Once once(String name, String key) {
+        return Once.of(this, name, key);
+    }
+
+    /** Like {@link #once}, for a job that succeeds once in each period. Its records expire. */
+    default Once oncePer(String name, CalendarPeriod period) {
+        return Once.per(this, name, period);
+    }
 
     /**
      * Takes over a lease that another client has handed off, perhaps in another process.

@@ -21,6 +21,11 @@ final class ReportingBackend implements LockBackend {
         this.listener = listener;
     }
 
+    /** Returns the backend behind all listeners. */
+    static LockBackend unwrap(LockBackend backend) {
+        return backend instanceof ReportingBackend reporting ? unwrap(reporting.backend) : backend;
+    }
+
     @Override
     public CompletableFuture<Optional<Lease>> acquire(AcquireRequest request) {
         LockListener.Use use = listener.requested(request);

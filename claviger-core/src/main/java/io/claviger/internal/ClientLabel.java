@@ -45,7 +45,7 @@ public enum ClientLabel {
     }
 
     /** Returns the host name without the JDK's method, which asks a name server and may take seconds. */
-    private static String host() {
+    public static String host() {
         try {
             return Files.readString(HOST_NAME).strip();
         } catch (IOException elsewhere) {

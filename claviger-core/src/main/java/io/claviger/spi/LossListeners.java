@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The listeners of one lease, which are called when it is lost. Thread-safe. */
-final class LossListeners {
+public final class LossListeners {
     /** A listener that is called after all others have returned. */
     interface Last extends Consumer<LossReason> {}
 
@@ -20,12 +20,13 @@ final class LossListeners {
     private @Nullable LossReason reason;
     private int running;
 
-    LossListeners(Executor executor) {
+    /** Creates an empty list, whose listeners run on an executor. */
+    public LossListeners(Executor executor) {
         this.executor = executor;
     }
 
     /** Adds a listener. If the lease is already lost, the listener is called now. */
-    void add(Consumer<LossReason> listener) {
+    public void add(Consumer<LossReason> listener) {
         LossReason known;
         synchronized (this) {
             known = reason;
@@ -41,7 +42,7 @@ final class LossListeners {
     }
 
     /** Calls the listeners, each in a task of its own, so that a slow one does not delay the others. */
-    void lost(LossReason why) {
+    public void lost(LossReason why) {
         List<Consumer<LossReason>> now;
         synchronized (this) {
             reason = why;

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 /** Checks that the rules of the specification and the tests with their numbers match. */
 class SpecificationTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
-    private static final Pattern RULE = Pattern.compile("^\\| \\*\\*([SLK]\\d+)\\*\\* \\|");
-    private static final Pattern TEST = Pattern.compile("void ([SLK]\\d+)_\\w+\\(");
+    private static final Pattern RULE = Pattern.compile("^\\| \\*\\*([A-Z]\\d+)\\*\\* \\|");
+    private static final Pattern TEST = Pattern.compile("void ([A-Z]\\d+)_\\w+\\(");
 
     @Test
     void everyRuleHasATestThatCarriesItsNumber() throws IOException {

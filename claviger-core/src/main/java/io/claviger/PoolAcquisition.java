@@ -1,0 +1,187 @@
+package io.claviger;
+
+import io.claviger.engine.Rejection;
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.Reasons;
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.TimeSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+
+/**
+ * One request for an item of a {@link Pool}.
+ *
+ * <p>The pool's name is a semaphore with a permit for each item, which keeps the callers in order. Each item is a mutex,
+ * and that alone keeps two holders apart. The holder of a permit normally finds a free item at once. It finds none if an
+ * item outlasts its permit, after a loss or for a minimum time. It then waits for all items, and keeps the first.
+ */
+final class PoolAcquisition {
+    /** Other callers can move from item to item behind a search, so a request that must not wait searches again. */
+    private static final int SEARCHES_OF_A_TRY = 2;
+
+    private final LockClient client;
+    private final TimeSource time;
+    private final String pool;
+    private final List<String> items;
+    private final LockOptions options;
+    private final Optional<Duration> wait;
+    private final long startNanos;
+    private final PoolRecord record;
+    private final CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
+
+    /** Whether an item, the timeout or a failure has decided the request. */
+    private final AtomicBoolean decided = new AtomicBoolean();
+
+    PoolAcquisition(LockClient client, String pool, List<String> items, LockOptions options, Optional<Duration> wait) {
+        this.client = client;
+        this.time = client.backend().time();
+        this.pool = pool;
+        this.items = items;
+        this.options = options;
+        this.wait = wait;
+        this.startNanos = time.nanoTime();
+        this.record = new PoolRecord(client, pool, items);
+    }
+
+    /** Returns the outcome. Cancelling it withdraws the request. */
+    CompletableFuture<Optional<Lease>> start() {
+        // The permit has no lease and no minimum time: it lasts while this client wants or has an item.
+        LockOptions ofPermit =
+                options.actor().map(LockOptions.DEFAULT::withActor).orElse(LockOptions.DEFAULT);
+        CompletableFuture<Optional<Lease>> asked = ask(client.semaphore(pool, items.size(), ofPermit), wait);
+        // A caller with other items should not wait for its turn to learn that.
+        CompletableFuture<?> checked = record.check();
+        checked.whenComplete((agreed, failure) -> {
+            if (failure != null && Callbacks.cause(failure) instanceof RejectedException && asked.cancel(true)) {
+                result.completeExceptionally(Callbacks.cause(failure));
+            }
+        });
+        asked.whenComplete((permit, failure) -> {
+            if (failure == null) {
+                permit.ifPresentOrElse(this::admitted, () -> then(checked, () -> result.complete(Optional.empty())));
+            } else if (Reasons.has(failure, Rejection.CAPACITY_MISMATCH)) {
+                then(checked, () -> result.completeExceptionally(otherSize()));
+            } else if (!asked.isCancelled()) {
+                result.completeExceptionally(Callbacks.cause(failure));
+            }
+        });
+        return result;
+    }
+
+    private void then(CompletableFuture<?> checked, Runnable next) {
+        checked.whenComplete((agreed, failure) -> {
+            if (failure == null) {
+                next.run();
+            } else {
+                result.completeExceptionally(Callbacks.cause(failure));
+            }
+        });
+    }
+
+    private RejectedException otherSize() {
+        return new RejectedException("'" + pool + "' is in use, but not as a pool of " + items.size()
+                + " items. Name the same items as its other callers, or give the pool another name");
+    }
+
+    private void admitted(Lease permit) {
+        result.whenComplete((lease, failure) -> {
+            if (failure != null) {
+                permit.releaseAsync();
+            }
+        });
+        permit.onLost(reason -> fail(permit, new LeaseLostException(pool, reason)));
+        on(permit, CompletableFuture.completedFuture(permit).thenCompose(record::confirm), agreed -> search(permit, 0));
+    }
+
+    private void search(Lease permit, int tried) {
+        boolean isTry = left().filter(Duration::isZero).isPresent();
+        if (result.isDone()) {
+            return;
+        }
+        if (tried < items.size() * (isTry ? SEARCHES_OF_A_TRY : 1)) {
+            String item = items.get(tried % items.size());
+            on(
+                    permit,
+                    lockOf(item).tryAcquireAsync(),
+                    lease -> lease.ifPresentOrElse(
+                            granted -> deliver(permit, item, granted), () -> search(permit, tried + 1)));
+        } else if (isTry) {
+            giveUp(permit);
+        } else {
+            waitForAny(permit);
+        }
+    }
+
+    private void waitForAny(Lease permit) {
+        AtomicInteger waiting = new AtomicInteger(items.size());
+        for (String item : items) {
+            on(
+                    permit,
+                    ask(lockOf(item), left()),
+                    lease -> lease.ifPresentOrElse(granted -> deliver(permit, item, granted), () -> {
+                        if (waiting.decrementAndGet() == 0) {
+                            giveUp(permit);
+                        }
+                    }));
+        }
+    }
+
+    private void deliver(Lease permit, String item, Lease granted) {
+        if (!decided.compareAndSet(false, true)) {
+            granted.closeUnused();
+            return;
+        }
+        PoolLease lease = PoolLease.of(client.backend(), item, granted, permit);
+        if (!result.complete(Optional.of(lease))) {
+            lease.closeUnused();
+        }
+    }
+
+    private void giveUp(Lease permit) {
+        end(permit, () -> result.complete(Optional.empty()));
+    }
+
+    private void fail(Lease permit, Throwable failure) {
+        end(permit, () -> result.completeExceptionally(failure));
+    }
+
+    /** Releases the permit first, so that the caller finds nothing left behind. */
+    private void end(Lease permit, Runnable report) {
+        if (decided.compareAndSet(false, true)) {
+            permit.releaseAsync().whenComplete((released, unconfirmed) -> report.run());
+        }
+    }
+
+    /** Continues after a step. A failure of the step or of its continuation ends the request. */
+    private <T> void on(Lease permit, CompletableFuture<T> step, Consumer<T> next) {
+        step.thenAccept(next).whenComplete((done, failure) -> {
+            if (failure != null) {
+                fail(permit, Callbacks.cause(failure));
+            }
+        });
+    }
+
+    /** Sends a request that is withdrawn when the outcome is known. */
+    private CompletableFuture<Optional<Lease>> ask(DistributedLock lock, Optional<Duration> limit) {
+        CompletableFuture<Optional<Lease>> asked = lock.acquireAsync(limit.orElse(RequestedLock.LONGEST_WAIT));
+        result.whenComplete((lease, failure) -> asked.cancel(true));
+        return asked;
+    }
+
+    /** Items have no actor: a wait for all of them needs only one, which the search for deadlocks cannot know. */
+    private DistributedLock lockOf(String item) {
+        return client.lock(
+                DerivedNames.itemLock(pool, item),
+                new LockOptions(options.lease(), options.renewal(), Optional.empty(), options.atLeast()));
+    }
+
+    private Optional<Duration> left() {
+        return wait.map(limit -> limit.minusNanos(time.nanoTime() - startNanos))
+                .map(left -> left.isNegative() ? Duration.ZERO : left);
+    }
+}

@@ -1,0 +1,99 @@
+package io.claviger;
+
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.FormFields;
+import io.claviger.kv.Entry;
+import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.Value;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Makes the callers of a pool agree on its items (I4).
+ *
+ * <p>The record has the items, and the greatest token of a permit whose holder has confirmed them. The pool is in use
+ * with these items while a permit up to that token is held. Each write is conditional, so a caller that replaces the
+ * items of an idle pool cannot overlook a caller that confirms them at the same moment.
+ */
+final class PoolRecord {
+    private static final int FORMAT = 1;
+    private static final int ITEMS_IN_A_MESSAGE = 12;
+
+    private record Stored(List<String> items, long token, long version) {}
+
+    private final LockClient client;
+    private final String pool;
+    private final String key;
+    private final List<String> items;
+
+    PoolRecord(LockClient client, String pool, List<String> items) {
+        this.client = client;
+        this.pool = pool;
+        this.key = DerivedNames.poolRecord(pool);
+        this.items = items;
+    }
+
+    /** Returns a future that fails with a {@link RejectedException} if the pool is in use with other items. */
+    CompletableFuture<?> check() {
+        return readChecked();
+    }
+
+    /** Like {@link #check}, and records that the holder of a permit uses these items. */
+    CompletableFuture<Void> confirm(Lease permit) {
+        long token = permit.token().value();
+        return readChecked().thenCompose(stored -> {
+            if (stored.filter(this::agrees).filter(same -> same.token >= token).isPresent()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            FormFields fields = FormFields.ofFormat(FORMAT).add("token", token);
+            items.forEach(item -> fields.add("item", item));
+            long version = stored.map(Stored::version).orElse(KeyValueStore.ABSENT);
+            // The retries end: each follows a write of another holder, and the first with a later permit decides.
+            return client.keyValues()
+                    .ifHolding(permit)
+                    .atomicPutAsync(key, Value.text(fields.encoded()), version)
+                    .thenCompose(
+                            written -> written.isPresent() ? CompletableFuture.completedFuture(null) : confirm(permit));
+        });
+    }
+
+    private CompletableFuture<Optional<Stored>> readChecked() {
+        return client.keyValues().getAsync(key).thenCompose(entry -> {
+            Optional<Stored> stored = entry.map(this::read);
+            if (stored.isEmpty() || agrees(stored.get())) {
+                return CompletableFuture.completedFuture(stored);
+            }
+            return client.holdersAsync(pool).thenApply(holders -> {
+                if (holders.stream().anyMatch(holder -> holder.token().value() <= stored.get().token)) {
+                    throw new RejectedException("the pool '" + pool + "' is in use with the items "
+                            + listed(stored.get().items) + ", but this caller names " + listed(items)
+                            + ". Name the same items, or change them while the pool is idle");
+                }
+                return stored;
+            });
+        });
+    }
+
+    private boolean agrees(Stored stored) {
+        return Set.copyOf(stored.items).equals(Set.copyOf(items));
+    }
+
+    private Stored read(Entry entry) {
+        try {
+            FormFields fields = FormFields.read(entry.value().asBytes(), FORMAT);
+            return new Stored(fields.all("item"), fields.number("token"), entry.version());
+        } catch (IllegalArgumentException foreign) {
+            throw new RejectedException("the record '" + key + "' is damaged or comes from a newer version."
+                    + " Upgrade Claviger, or delete the record");
+        }
+    }
+
+    private static String listed(List<String> items) {
+        int more = items.size() - ITEMS_IN_A_MESSAGE;
+        return more <= 0
+                ? String.join(",", items)
+                : String.join(",", items.subList(0, ITEMS_IN_A_MESSAGE)) + " and " + more + " more";
+    }
+}

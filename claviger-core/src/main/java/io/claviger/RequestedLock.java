@@ -1,0 +1,131 @@
+package io.claviger;
+
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.GrantFuture;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Function;
+
+/** A lock that turns every kind of call into one asynchronous request. */
+abstract class RequestedLock implements DistributedLock {
+    /** Longer timeouts are cut to this length, which fits into a {@code long} of nanoseconds. */
+    static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
+
+    private final Executor executor;
+    private final String name;
+
+    RequestedLock(Executor executor, String name) {
+        this.executor = executor;
+        this.name = name;
+    }
+
+    /**
+     * Requests the lock, with the contract of {@link io.claviger.spi.LockBackend#acquire}.
+     *
+     * @param wait the limit; empty for none
+     */
+    abstract CompletableFuture<Optional<Lease>> request(Optional<Duration> wait);
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public Lease acquire() throws InterruptedException {
+        return await(request(Optional.empty())).orElseThrow(RequestedLock::emptyWithoutLimit);
+    }
+
+    /** Waits like {@link #acquire()}, and keeps waiting if the thread is interrupted. */
+    Lease acquireUninterruptibly() {
+        return Callbacks.join(request(Optional.empty())).orElseThrow(RequestedLock::emptyWithoutLimit);
+    }
+
+    @Override
+    public Optional<Lease> acquire(Duration wait) throws InterruptedException {
+        return await(request(Optional.of(checked(wait))));
+    }
+
+    @Override
+    public Optional<Lease> tryAcquire() {
+        // The response does not depend on other clients, so an interrupt does not end this call.
+        return Callbacks.join(request(Optional.of(Duration.ZERO)));
+    }
+
+    @Override
+    public CompletableFuture<Lease> acquireAsync() {
+        return acquireAsync(Lease.class);
+    }
+
+    /** Like {@link #acquireAsync()}, for a lock whose leases all have one type. */
+    <L extends Lease> CompletableFuture<L> acquireAsync(Class<L> type) {
+        return handedOver(
+                request(Optional.empty()), lease -> type.cast(lease.orElseThrow(RequestedLock::emptyWithoutLimit)));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Lease>> acquireAsync(Duration wait) {
+        return handedOver(request(Optional.of(checked(wait))), Function.identity());
+    }
+
+    @Override
+    public CompletableFuture<Optional<Lease>> tryAcquireAsync() {
+        return acquireAsync(Duration.ZERO);
+    }
+
+    @Override
+    public Lock asJavaLock() {
+        return new JavaLockView(this);
+    }
+
+    /**
+     * Returns a copy of the future whose dependent stages run on the executor, so that they may block. Cancelling or
+     * completing the copy withdraws the request.
+     */
+    private <T> CompletableFuture<T> handedOver(
+            CompletableFuture<Optional<Lease>> source, Function<Optional<Lease>, T> view) {
+        GrantFuture<T> target = GrantFuture.withdrawnBy(() -> withdraw(source));
+        Callbacks.whenDone(executor, source, (lease, failure) -> {
+            if (failure != null) {
+                target.completeExceptionally(failure);
+            } else if (!target.deliver(view.apply(lease))) {
+                // The caller gave up while the grant was on its way (S9).
+                lease.ifPresent(Lease::closeUnused);
+            }
+        });
+        return target;
+    }
+
+    private static void withdraw(CompletableFuture<Optional<Lease>> request) {
+        if (!request.cancel(true)) {
+            // The grant has already arrived. Release it now, without waiting for the executor (S9).
+            request.thenAccept(lease -> lease.ifPresent(Lease::closeUnused));
+        }
+    }
+
+    private static Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
+        try {
+            return Callbacks.get(asked);
+        } catch (InterruptedException interrupted) {
+            withdraw(asked);
+            throw interrupted;
+        } catch (ExecutionException failed) {
+            throw Callbacks.thrown(failed);
+        }
+    }
+
+    private static Duration checked(Duration wait) {
+        if (wait.isNegative()) {
+            throw new IllegalArgumentException("a timeout is not negative, but this is " + wait);
+        }
+        return wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait;
+    }
+
+    private static IllegalStateException emptyWithoutLimit() {
+        return new IllegalStateException("the backend gave up waiting although there is no limit");
+    }
+}

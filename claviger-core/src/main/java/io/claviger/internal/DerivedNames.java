@@ -1,0 +1,81 @@
+package io.claviger.internal;
+
+import java.util.Optional;
+
+/**
+ * The keys of the records and the names of the locks that one-time jobs and pools derive from their name.
+ *
+ * <p>The last part of each has no slash, so the name can be read back even if it has slashes itself. These forms are
+ * stored data, and clients in other languages build them too.
+ */
+public final class DerivedNames {
+    /** The prefix of the records of one-time jobs: {@code .claviger/once/NAME/KEY}. */
+    public static final String ONCE_PREFIX = ".claviger/once/";
+
+    /** The prefix of the records of pools: {@code .claviger/pool/NAME}. */
+    public static final String POOL_PREFIX = ".claviger/pool/";
+
+    /** Separates a pool from an item in the name of the item's lock: {@code NAME/.item/ITEM}. */
+    private static final String ITEM_MARK = "/.item/";
+
+    /**
+     * A derived name, taken apart.
+     *
+     * @param name the name of the job or the pool
+     * @param part the key of the job, or the item
+     */
+    public record Parts(String name, String part) {}
+
+    private DerivedNames() {}
+
+    /** Returns the key of the record of a job's run. With an empty key, it is the prefix of all runs of the job. */
+    public static String onceRecord(String name, String key) {
+        return ONCE_PREFIX + name + "/" + escaped(key);
+    }
+
+    /** Returns the name and the key of the job that a record belongs to; empty for any other record. */
+    public static Optional<Parts> ofOnceRecord(String recordKey) {
+        return recordKey.startsWith(ONCE_PREFIX)
+                ? split(recordKey.substring(ONCE_PREFIX.length()), "/")
+                : Optional.empty();
+    }
+
+    /** Returns the key of the record that lists the items of a pool. */
+    public static String poolRecord(String name) {
+        return POOL_PREFIX + name;
+    }
+
+    /** Returns the name of an item's lock. With an empty item, it is the prefix of the locks of all items. */
+    public static String itemLock(String pool, String item) {
+        return pool + ITEM_MARK + escaped(item);
+    }
+
+    /** Returns the pool and the item that a lock stands for; empty for any other lock. */
+    public static Optional<Parts> ofItemLock(String lockName) {
+        return split(lockName, ITEM_MARK);
+    }
+
+    /** Returns the name of the job or the pool that a record belongs to; empty for any other record. */
+    public static Optional<String> ownerOfRecord(String recordKey) {
+        if (recordKey.startsWith(POOL_PREFIX) && recordKey.length() > POOL_PREFIX.length()) {
+            return Optional.of(recordKey.substring(POOL_PREFIX.length()));
+        }
+        return ofOnceRecord(recordKey).map(Parts::name);
+    }
+
+    private static Optional<Parts> split(String text, String mark) {
+        int at = text.lastIndexOf(mark);
+        if (at <= 0) {
+            return Optional.empty();
+        }
+        String written = text.substring(at + mark.length());
+        String part = written.replace("%2F", "/").replace("%25", "%");
+        return !part.isEmpty() && escaped(part).equals(written)
+                ? Optional.of(new Parts(text.substring(0, at), part))
+                : Optional.empty();
+    }
+
+    private static String escaped(String part) {
+        return part.replace("%", "%25").replace("/", "%2F");
+    }
+}

@@ -1,0 +1,160 @@
+package io.claviger.once;
+
+import io.claviger.ClavigerException;
+import io.claviger.Lease;
+import io.claviger.NotHoldingException;
+import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.PutOptions;
+import io.claviger.kv.Value;
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.LockBackend;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+
+/**
+ * An attempt at a one-time job. Its start is recorded, and its lock is held.
+ *
+ * <p>{@link Once#run} reports the end itself. After {@link Once#begin}, call one of the methods that return a future,
+ * and release the lock when that is done. Only the first of these calls counts. The future fails with a
+ * {@link NotHoldingException} if the lock is lost, and otherwise like a write of a {@link KeyValueStore}.
+ *
+ * <p>Thread-safe.
+ */
+public final class Attempt implements Once.Turn {
+    /**
+     * How long the write of a success is repeated while the lock is held, for example on a full disk: one minute.
+     * Without that write, the job would run again.
+     */
+    public static final Duration RECORDING_TIME = Duration.ofMinutes(1);
+
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+    private final LockBackend backend;
+    private final Lease lease;
+    private final KeyValueStore guarded;
+    private final PutOptions retention;
+    private final JobRun run;
+    private final Optional<JobRun> previous;
+    private final long startNanos;
+    private final AtomicReference<CompletableFuture<Void>> end = new AtomicReference<>();
+
+    Attempt(
+            LockBackend backend,
+            Lease lease,
+            KeyValueStore guarded,
+            PutOptions retention,
+            JobRun run,
+            Optional<JobRun> previous) {
+        this.backend = backend;
+        this.lease = lease;
+        this.guarded = guarded;
+        this.retention = retention;
+        this.run = run;
+        this.previous = previous;
+        this.startNanos = backend.time().nanoTime();
+    }
+
+    /** Returns the number of this attempt, from 1. After an earlier attempt, a part of the work may be done. */
+    public int number() {
+        return run.attempts();
+    }
+
+    /** Returns the key of the run. */
+    public String key() {
+        return run.key();
+    }
+
+    /** Returns the lease of the job's lock, with its fencing token. */
+    public Lease lease() {
+        return lease;
+    }
+
+    /** Records that the job has succeeded. */
+    public CompletableFuture<Void> succeeded() {
+        return ended(JobRun.State.SUCCEEDED, OptionalInt.empty(), Optional.empty());
+    }
+
+    /**
+     * Records that the job has succeeded, with a result for all callers.
+     *
+     * @throws IllegalArgumentException if the result exceeds {@link Once#MAX_RESULT_BYTES}; nothing was recorded
+     */
+    public CompletableFuture<Void> succeeded(Value result) {
+        if (result.length() > Once.MAX_RESULT_BYTES) {
+            throw new IllegalArgumentException("a result has up to " + Once.MAX_RESULT_BYTES
+                    + " bytes, but this one has " + result.length() + ". Store it elsewhere, and return its address");
+        }
+        return ended(JobRun.State.SUCCEEDED, OptionalInt.empty(), Optional.of(result));
+    }
+
+    /** Records that this attempt has failed. */
+    public CompletableFuture<Void> failed() {
+        return ended(JobRun.State.FAILED, OptionalInt.empty(), Optional.empty());
+    }
+
+    /** Records the end of a command: a success for the status 0, and otherwise a failure. */
+    public CompletableFuture<Void> exited(int status) {
+        return ended(
+                status == 0 ? JobRun.State.SUCCEEDED : JobRun.State.FAILED, OptionalInt.of(status), Optional.empty());
+    }
+
+    /** Records that the job has not started at all, so that this attempt does not count (SPEC O3). */
+    public CompletableFuture<Void> notStarted() {
+        return endOnce(() -> previous.isPresent()
+                ? write(previous.get())
+                : guarded.deleteAsync(run.recordKey()).thenAccept(deleted -> {}));
+    }
+
+    @Override
+    public String toString() {
+        return "attempt " + number() + " of " + Once.describe(run.name(), run.key());
+    }
+
+    private CompletableFuture<Void> ended(JobRun.State state, OptionalInt status, Optional<Value> result) {
+        long now = backend.time().nanoTime();
+        JobRun ended = run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result);
+        // A failure needs no second try: the next caller treats a missing report in the same way.
+        return endOnce(() ->
+                state == JobRun.State.SUCCEEDED ? writeUntil(ended, now + RECORDING_TIME.toNanos()) : write(ended));
+    }
+
+    private CompletableFuture<Void> endOnce(Supplier<CompletableFuture<Void>> writing) {
+        CompletableFuture<Void> mine = new CompletableFuture<>();
+        CompletableFuture<Void> first = end.compareAndExchange(null, mine);
+        if (first != null) {
+            return first.copy();
+        }
+        CompletableFuture.completedFuture(writing).thenCompose(Supplier::get).whenComplete((done, failure) -> {
+            if (failure == null) {
+                mine.complete(null);
+            } else {
+                mine.completeExceptionally(Callbacks.cause(failure));
+            }
+        });
+        return mine.copy();
+    }
+
+    private CompletableFuture<Void> writeUntil(JobRun ended, long deadlineNanos) {
+        return write(ended).exceptionallyCompose(failure -> {
+            Throwable cause = Callbacks.cause(failure);
+            boolean mayPass = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
+            if (!mayPass || !lease.isValid() || backend.time().nanoTime() - deadlineNanos >= 0) {
+                return CompletableFuture.failedFuture(cause);
+            }
+            CompletableFuture<Void> paused = new CompletableFuture<>();
+            backend.time()
+                    .schedule(
+                            () -> Callbacks.run(backend.executor(), () -> paused.complete(null)),
+                            RETRY_PAUSE.toNanos());
+            return paused.thenCompose(later -> writeUntil(ended, deadlineNanos));
+        });
+    }
+
+    private CompletableFuture<Void> write(JobRun state) {
+        return guarded.putAsync(state.recordKey(), state.toValue(), retention).thenAccept(written -> {});
+    }
+}

@@ -1,0 +1,115 @@
+package io.claviger.once;
+
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.FormFields;
+import io.claviger.kv.Entry;
+import io.claviger.kv.Value;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * The run of a job under one key, as its record describes it. Immutable.
+ *
+ * @param name the name of the job and of its lock
+ * @param key the key of the run, such as a version or a day
+ * @param state the state of the last attempt
+ * @param attempts the number of attempts so far
+ * @param host the host of the last attempt
+ * @param token the fencing token of the last attempt; 0 on a table that is used without tokens
+ * @param started the start of the last attempt, by the clock of its host
+ * @param duration the length of the last attempt; empty if it has not reported its end
+ * @param exitStatus the exit status of the last attempt, if it was a command
+ * @param result the result that the job has kept for all callers
+ */
+public record JobRun(
+        String name,
+        String key,
+        State state,
+        int attempts,
+        String host,
+        long token,
+        Instant started,
+        Optional<Duration> duration,
+        OptionalInt exitStatus,
+        Optional<Value> result) {
+    private static final int FORMAT = 1;
+
+    /** The state of an attempt. */
+    public enum State {
+        /** The attempt has started, and has not reported its end. */
+        RUNNING,
+        /** The attempt has succeeded, so the job does not run again under this key. */
+        SUCCEEDED,
+        /** The attempt has failed. */
+        FAILED,
+        /** The attempt has lost its lock without reporting its end, for example because its host died. */
+        ABANDONED;
+
+        /** Returns the name in lower case, as people and records have it. */
+        public String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * Reads a record. A record cannot say that its attempt was abandoned; see {@link #abandoned()}.
+     *
+     * @return the run; empty if the record is not that of a run, or has a newer format
+     */
+    public static Optional<JobRun> of(Entry record) {
+        try {
+            return DerivedNames.ofOnceRecord(record.key())
+                    .map(parts -> of(parts, FormFields.read(record.value().asBytes(), FORMAT)));
+        } catch (IllegalArgumentException | ArithmeticException foreign) {
+            return Optional.empty();
+        }
+    }
+
+    private static JobRun of(DerivedNames.Parts parts, FormFields fields) {
+        int attempts = Math.toIntExact(fields.number("attempts"));
+        if (attempts < 1) {
+            throw new IllegalArgumentException("a run has at least one attempt");
+        }
+        return new JobRun(
+                parts.name(),
+                parts.part(),
+                State.valueOf(fields.text("state").toUpperCase(Locale.ROOT)),
+                attempts,
+                fields.text("host"),
+                fields.number("token"),
+                Instant.ofEpochMilli(fields.number("started_ms")),
+                fields.optional("duration_ms").map(Long::parseLong).map(Duration::ofMillis),
+                fields.optional("status").stream().mapToInt(Integer::parseInt).findFirst(),
+                fields.optional("result").map(Base64.getUrlDecoder()::decode).map(Value::bytes));
+    }
+
+    /** Returns this run as it is if no holder of its lock has its token: abandoned if it was running. */
+    public JobRun abandoned() {
+        return state == State.RUNNING ? ended(State.ABANDONED, duration, exitStatus, result) : this;
+    }
+
+    JobRun ended(State how, Optional<Duration> after, OptionalInt status, Optional<Value> kept) {
+        return new JobRun(name, key, how, attempts, host, token, started, after, status, kept);
+    }
+
+    String recordKey() {
+        return DerivedNames.onceRecord(name, key);
+    }
+
+    Value toValue() {
+        FormFields fields = FormFields.ofFormat(FORMAT)
+                .add("state", state.word())
+                .add("attempts", attempts)
+                .add("host", host)
+                .add("token", token)
+                .add("started_ms", started.toEpochMilli());
+        duration.ifPresent(length -> fields.add("duration_ms", length.toMillis()));
+        exitStatus.ifPresent(status -> fields.add("status", status));
+        result.ifPresent(value -> fields.add("result", Base64.getUrlEncoder().encodeToString(value.asBytes())));
+        return Value.text(fields.encoded());
+    }
+}

@@ -1,0 +1,115 @@
+package io.claviger.once;
+
+import io.claviger.Holder;
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.internal.DerivedNames;
+import io.claviger.kv.Entry;
+import io.claviger.kv.ListOptions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.TreeMap;
+
+/**
+ * Lists and forgets the runs of one-time jobs. All methods block, and fail like the methods of
+ * {@link io.claviger.kv.KeyValueStore}. Thread-safe.
+ */
+public final class JobRuns {
+    private static final Comparator<JobRun> OLDEST_FIRST =
+            Comparator.comparing(JobRun::started).thenComparing(JobRun::key);
+
+    private final LockClient client;
+
+    private JobRuns(LockClient client) {
+        this.client = client;
+    }
+
+    /** Returns the runs that a client can see. */
+    public static JobRuns of(LockClient client) {
+        return new JobRuns(client);
+    }
+
+    /** Returns the run of a job under a key; empty if there is none. */
+    public Optional<JobRun> get(String name, String key) {
+        return read(DerivedNames.onceRecord(name, key)).flatMap(this::checked);
+    }
+
+    /**
+     * Returns the last runs of each job: the jobs in the order of their names, and the newest run of each first.
+     *
+     * @param prefix the start of the jobs' names; empty for all
+     * @param limit the maximum number of runs of each job, at least 1
+     */
+    public List<JobRun> last(String prefix, int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("a limit is at least 1, but this is " + limit);
+        }
+        Map<String, Queue<JobRun>> jobs = new TreeMap<>();
+        ListOptions pages = ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT);
+        for (Entry record : client.keyValues().entries(DerivedNames.ONCE_PREFIX + prefix, pages)) {
+            JobRun.of(record).filter(run -> run.name().startsWith(prefix)).ifPresent(run -> {
+                Queue<JobRun> runs = jobs.computeIfAbsent(run.name(), name -> new PriorityQueue<>(OLDEST_FIRST));
+                runs.add(run);
+                if (runs.size() > limit) {
+                    runs.remove();
+                }
+            });
+        }
+        List<JobRun> last = new ArrayList<>();
+        for (Queue<JobRun> runs : jobs.values()) {
+            runs.stream()
+                    .sorted(OLDEST_FIRST.reversed())
+                    .forEach(run -> checked(run).ifPresent(last::add));
+        }
+        return List.copyOf(last);
+    }
+
+    /**
+     * Deletes the record of a run, so that the job can run again under this key, with all its attempts (SPEC O6).
+     *
+     * @return whether there was a record
+     * @throws RejectedException if an attempt is running; nothing was deleted
+     */
+    public boolean forget(String name, String key) {
+        String recordKey = DerivedNames.onceRecord(name, key);
+        Optional<Entry> record = client.keyValues().get(recordKey);
+        if (record.isEmpty()) {
+            return false;
+        }
+        boolean running = JobRun.of(record.get()).filter(this::isRunning).isPresent();
+        if (running || !client.keyValues().atomicDelete(recordKey, record.get().version())) {
+            throw new RejectedException(Once.describe(name, key)
+                    + (running ? " is running" : " has just changed")
+                    + ", so it was not forgotten. Try again when the attempt has ended");
+        }
+        return true;
+    }
+
+    /** Tells a running attempt from an abandoned one. */
+    private Optional<JobRun> checked(JobRun run) {
+        if (run.state() != JobRun.State.RUNNING || isRunning(run)) {
+            return Optional.of(run);
+        }
+        // The attempt may have reported its end and released the lock since the record was read.
+        return read(run.recordKey()).map(now -> now.equals(run) ? run.abandoned() : now);
+    }
+
+    private boolean isRunning(JobRun run) {
+        if (run.state() != JobRun.State.RUNNING) {
+            return false;
+        }
+        List<Holder> holders = client.holders(run.name());
+        return run.token() == 0
+                ? !holders.isEmpty()
+                : holders.stream().anyMatch(holder -> holder.token().value() == run.token());
+    }
+
+    private Optional<JobRun> read(String recordKey) {
+        return client.keyValues().get(recordKey).flatMap(JobRun::of);
+    }
+}
