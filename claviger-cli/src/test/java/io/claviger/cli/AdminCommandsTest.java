@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.Pool;
+import io.claviger.PoolLease;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.client.RemoteConfig;
 import io.claviger.protocol.ldlm.TryLockRequest;
@@ -266,6 +268,42 @@ class AdminCommandsTest {
             first.cancel(false);
             second.cancel(false);
         }
+    }
+
+    @Test
+    void I1_lsWhyAndShowTellWhoHasWhichItem() throws Exception {
+        Pool pool = client.pool("gpus", List.of("gpu0", "/dev/gpu1", "gpu2"));
+        try (PoolLease first = pool.acquire();
+                PoolLease second = pool.acquire()) {
+            assertThat(run("why", "gpus").out())
+                    .startsWith("gpus is a pool: 2 of 3 items taken.\n  /dev/gpu1: nightly.jar on db1 (pid 77), for ")
+                    .contains("\n  gpu0: nightly.jar on db1 (pid 77), for ", "No client waits.");
+            assertThat(run("show", "gpus").out())
+                    .containsPattern(
+                            "gpu0 +nightly.jar on db1 .* " + first.token().value());
+            assertThat(run("ls", "gpus").out()).containsPattern("gpus/.item/gpu0 +nightly.jar on db1");
+            assertThat(list(json("why", "--json", "gpus"), "items").get(0))
+                    .containsEntry("item", second.item())
+                    .containsEntry("token", second.token().value());
+            assertThat(list(json("ls", "--json", "gpus/"), "locks").get(1))
+                    .containsEntry("pool", "gpus")
+                    .containsEntry("item", "gpu0");
+        }
+        assertThat(run("why", "gpus").out()).isEqualTo("gpus is free\n");
+    }
+
+    @Test
+    void I3_unlockOfAPoolCoversItsItems() throws Exception {
+        Pool pool = client.pool("gpus", List.of("a", "b"), LockOptions.DEFAULT.withAtLeast(Duration.ofHours(1)));
+        pool.acquire().release();
+        assertThat(run("why", "gpus").out()).contains("1 item taken", "  a: ", "(ended, --at-least)");
+        PoolLease held = pool.acquire();
+        assertThat(run("unlock", "gpus", "--now", "--token", "" + held.token().value())
+                        .out())
+                .isEqualTo("revoked gpus from 1 holder. It is free now\n");
+        assertThat(pool.holders()).containsOnlyKeys("a");
+        assertThat(run("unlock", "gpus", "--now", "--all").status()).isZero();
+        assertThat(pool.holders()).isEmpty();
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteAdmin.Session;
+import io.claviger.internal.DerivedNames;
 import java.util.List;
 
 /**
@@ -31,6 +32,10 @@ final class AdminJson {
         lock.holders().forEach(holder -> holders.add(holder(holder)));
         json.add("holders", holders);
         json.addProperty("unlisted_permits", lock.unlistedPermits());
+        DerivedNames.ofItemLock(lock.name()).ifPresent(parts -> {
+            json.addProperty("pool", parts.name());
+            json.addProperty("item", parts.part());
+        });
         return json;
     }
 
@@ -65,6 +70,20 @@ final class AdminJson {
         json.addProperty("name", name);
         json.addProperty("in_use", false);
         return json;
+    }
+
+    /** Adds the taken items to the description of a pool, each with the fields of its holder. */
+    static JsonObject withItems(JsonObject pool, List<PoolItems.Taken> items) {
+        if (!items.isEmpty()) {
+            JsonArray list = new JsonArray();
+            items.forEach(taken -> {
+                JsonObject item = holder(taken.holder());
+                item.addProperty("item", taken.item());
+                list.add(item);
+            });
+            pool.add("items", list);
+        }
+        return pool;
     }
 
     static JsonObject session(Session session) {

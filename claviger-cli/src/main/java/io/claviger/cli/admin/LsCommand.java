@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
             "",
             "  claviger ls        all of them",
             "  claviger ls db/    those whose names begin with db/",
+            "  claviger ls gpus   a pool, and each taken item as gpus/.item/ITEM",
             ""
         },
         usage = "claviger ls [options] [PREFIX]")
@@ -49,7 +50,6 @@ public final class LsCommand extends AdminCommand {
     }
 
     /** Returns an empty table of locks for a terminal with this many columns. */
-    /** Returns an empty table of locks. */
     public static Table table(int columns) {
         return new Table(COLUMNS, columns);
     }

@@ -32,16 +32,29 @@ abstract class OneLockCommand extends AdminCommand {
     /** Prints a lock that is in use. */
     abstract void print(Report report);
 
+    /**
+     * Prints a pool with taken items.
+     *
+     * @param queue the semaphore that keeps the callers in order; empty if the items have outlasted their callers
+     */
+    abstract void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue);
+
     @Override
     protected final int run() {
         LockNames.check(List.of(lock));
         try (RemoteAdmin admin = open()) {
             Optional<Report> report = admin.lock(lock);
-            if (report.isEmpty()) {
+            List<PoolItems.Taken> items = PoolItems.of(admin, lock);
+            if (report.isEmpty() && items.isEmpty()) {
                 literal.check(lock);
             }
             if (format.json) {
-                Json.print(out(), report.map(AdminJson::report).orElseGet(() -> AdminJson.free(lock)));
+                Json.print(
+                        out(),
+                        AdminJson.withItems(
+                                report.map(AdminJson::report).orElseGet(() -> AdminJson.free(lock)), items));
+            } else if (!items.isEmpty()) {
+                printPool(lock, items, report);
             } else {
                 report.ifPresentOrElse(this::print, () -> out().println(TerminalText.of(lock) + " is free"));
             }

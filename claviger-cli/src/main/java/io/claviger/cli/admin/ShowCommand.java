@@ -11,6 +11,8 @@ import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** {@code claviger show}: shows a lock with its holders and waiters. */
 @Command(
@@ -39,6 +41,24 @@ public final class ShowCommand extends OneLockCommand {
         lock.holders().forEach(holder -> holders.add(holderRow(lock, holder)));
         print(holders);
         LockWords.unlisted(lock).ifPresent(out()::println);
+        printWaiters(report);
+    }
+
+    @Override
+    void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue) {
+        out().println(LockWords.pool(name, items.size(), queue));
+        Table holders = new Table(after(new Column("ITEM", Align.CUT), HOLDERS), columns());
+        items.forEach(taken -> holders.add(after(taken.item(), holderRow(taken.lock(), taken.holder()))));
+        print(holders);
+        queue.ifPresent(this::printWaiters);
+    }
+
+    private static <T> List<T> after(T first, List<T> others) {
+        return Stream.concat(Stream.of(first), others.stream()).toList();
+    }
+
+    private void printWaiters(Report report) {
+        Lock lock = report.lock();
         Table waiters = new Table(WAITERS, columns());
         lock.waiters()
                 .forEach(waiter -> waiters.add(List.of(LockWords.who(lock, waiter), LockWords.age(waiter.age()))));
@@ -58,9 +78,8 @@ public final class ShowCommand extends OneLockCommand {
     }
 
     private static List<String> holderRow(Lock lock, Claim holder) {
-        String mark = holder.revoked() ? " (revoked)" : holder.kept() ? " (ended, --at-least)" : "";
         return List.of(
-                LockWords.who(lock, holder) + mark,
+                LockWords.who(lock, holder) + LockWords.mark(holder),
                 LockWords.age(holder.age()),
                 holder.leaseLeft().map(LockWords::age).orElse("-"),
                 holder.token().isPresent() ? Long.toString(holder.token().getAsLong()) : "-");

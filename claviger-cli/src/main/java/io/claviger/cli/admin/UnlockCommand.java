@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
         usage = "claviger unlock [options] NAME (--all | --token T | --key K)",
         description = {
             "The next client gets the lock when the holder has confirmed that it stopped, or when the lease of the holder"
-                    + " has ended."
+                    + " has ended. The name of a pool also covers its items."
         },
         footer = "Exit status: 0 done, 1 nothing to revoke or still taken, 125 no server.")
 @CommandLineOnly
@@ -81,9 +81,10 @@ public final class UnlockCommand extends AdminCommand {
         LockNames.check(List.of(lock));
         Choice choice = choice();
         try (RemoteAdmin admin = open()) {
-            int count = admin.unlock(lock, choice.grants(), now ? Urgency.NOW : Urgency.WHEN_SAFE);
+            int count = revoke(admin, choice.grants());
             if (count == 0) {
-                boolean inUse = admin.lock(lock).isPresent();
+                boolean inUse = admin.lock(lock).isPresent()
+                        || !PoolItems.of(admin, lock).isEmpty();
                 if (!inUse) {
                     literal.check(lock);
                 }
@@ -103,6 +104,20 @@ public final class UnlockCommand extends AdminCommand {
         }
     }
 
+    /** Revokes grants of the lock and, if it is a pool, of its items. Returns the number of their holders. */
+    private int revoke(RemoteAdmin admin, Grants grants) {
+        Urgency urgency = now ? Urgency.NOW : Urgency.WHEN_SAFE;
+        // Listed first, so that no item is revoked from a caller that gets it through this command.
+        List<PoolItems.Taken> items = PoolItems.of(admin, lock);
+        int ofLock = admin.unlock(lock, grants, urgency);
+        int ofItems = 0;
+        for (PoolItems.Taken taken : items) {
+            Grants ofItem = all ? Grants.ofToken(taken.holder().token().orElse(0)) : grants;
+            ofItems += admin.unlock(taken.lock().name(), ofItem, urgency);
+        }
+        return Math.max(ofLock, ofItems);
+    }
+
     /**
      * Returns the lock if a revoked grant may still hold it. <b>Blocks</b> until none does, or until the limit has
      * passed.
@@ -112,7 +127,11 @@ public final class UnlockCommand extends AdminCommand {
         while (true) {
             Optional<Lock> held = admin.lock(lock)
                     .map(Report::lock)
-                    .filter(found -> found.holders().stream().anyMatch(Claim::revoked) || mayBeUnlisted(found));
+                    .filter(found -> found.holders().stream().anyMatch(Claim::revoked) || mayBeUnlisted(found))
+                    .or(() -> PoolItems.of(admin, lock).stream()
+                            .filter(taken -> taken.holder().revoked())
+                            .map(PoolItems.Taken::lock)
+                            .findFirst());
             if (held.isEmpty() || System.nanoTime() - start >= limit.toNanos()) {
                 return held;
             }

@@ -10,6 +10,7 @@ import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.internal.ShellWords;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** {@code claviger why}: explains in sentences why a lock is not free. */
 @Command(
@@ -26,6 +27,31 @@ public final class WhyCommand extends OneLockCommand {
     @Override
     void print(Report report) {
         sentences(report, serverOption()).forEach(out()::println);
+    }
+
+    @Override
+    void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue) {
+        out().println(LockWords.pool(name, items.size(), queue) + ".");
+        for (PoolItems.Taken taken : items) {
+            Claim holder = taken.holder();
+            out().println("  " + TerminalText.of(taken.item()) + ": " + LockWords.process(holder) + ", for "
+                    + LockWords.age(holder.age()) + LockWords.mark(holder));
+        }
+        // A caller that has passed the queue and finds no free item waits for all items.
+        int next =
+                items.stream().mapToInt(taken -> taken.lock().waiting()).max().orElse(0);
+        if (next > 0) {
+            out().println(LockWords.counted(next, "client") + " will get the next free item"
+                    + (next == 1 ? "." : "s."));
+        }
+        queue.map(Report::lock)
+                .filter(lock -> next == 0 || lock.waiting() > 0)
+                .ifPresent(lock -> out().println(waiters(lock)));
+        queue.flatMap(LockWords::deadlock).ifPresent(out()::println);
+        String unlock = "claviger unlock --all" + serverOption();
+        ShellWords.command(unlock, items.get(0).lock().name())
+                .ifPresent(command -> out().println("To take one item back: " + command));
+        ShellWords.command(unlock, name).ifPresent(command -> out().println("To take all back: " + command));
     }
 
     /**

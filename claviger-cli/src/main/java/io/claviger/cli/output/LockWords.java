@@ -37,6 +37,24 @@ public final class LockWords {
                         + counted(lock.capacity(), "permit") + " held";
     }
 
+    /**
+     * Says how many items of a pool are taken.
+     *
+     * @param queue the semaphore of the pool, if it is in use
+     */
+    public static String pool(String name, int taken, Optional<Report> queue) {
+        return TerminalText.of(name) + " is a pool: "
+                + queue.map(report ->
+                                number(taken) + " of " + counted(report.lock().capacity(), "item"))
+                        .orElse(counted(taken, "item"))
+                + " taken";
+    }
+
+    /** Returns the remark on a holder that is revoked or has ended; empty for any other. */
+    public static String mark(Claim holder) {
+        return holder.revoked() ? " (revoked)" : holder.kept() ? " (ended, --at-least)" : "";
+    }
+
     /** Returns the program and host of the holder. If there are several holders, returns their number. */
     public static String holders(Lock lock) {
         List<Claim> holders = lock.holders();
