@@ -280,6 +280,17 @@ public final class Console {
     }
 
     /**
+     * Returns a page of the one-time jobs, each with its last runs.
+     *
+     * @param prefix the start of the jobs' names
+     * @param after the last name of the previous page; empty for the first page
+     * @param threads reads the records
+     */
+    public CompletionStage<Object> jobs(String prefix, String after, Executor threads) {
+        return new JobSearch(sequencer, prefix, after, threads).start();
+    }
+
+    /**
      * Searches the history, the newest events first.
      *
      * @param lock the whole name of a lock; empty for all events

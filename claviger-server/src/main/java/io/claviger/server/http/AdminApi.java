@@ -135,6 +135,9 @@ final class AdminApi {
                 API + "sessions",
                 asked(context -> console.sessions(
                         text(context, "q"), isSet(context, "waiting"), page(context), threads(context))));
+        routes.get(
+                API + "jobs",
+                asked(context -> console.jobs(text(context, "q"), text(context, "after"), threads(context))));
         routes.get(API + "records", asked(context -> console.records(text(context, "q"), text(context, "after"))));
         routes.get(
                 API + "events",

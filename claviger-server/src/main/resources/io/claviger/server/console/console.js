@@ -1,5 +1,5 @@
 // The console: the frame around all views. It shows the admin API of the server that it comes from.
-import {events, locks, records, sessions} from './lists.js';
+import {events, jobs, locks, records, sessions} from './lists.js';
 import {Release, lock} from './lock.js';
 import {overview} from './overview.js';
 import {Copy} from './parts.js';
@@ -12,7 +12,7 @@ import {clock, shown} from './text.js';
  * A view has the path of its request, its content and the command that shows the same. A list also names the field with
  * its rows, and their key.
  */
-const views = {overview, locks, lock, sessions, records, server, events};
+const views = {overview, locks, lock, jobs, sessions, records, server, events};
 const KEYS = [['/', 'search'], ['j k', 'move'], ['↵', 'open'], ['esc', 'back']];
 const root = document.documentElement;
 

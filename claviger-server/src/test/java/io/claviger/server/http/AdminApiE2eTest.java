@@ -155,6 +155,40 @@ class AdminApiE2eTest {
     }
 
     @Test
+    void O6_jobsAreListedInPages_withTheirLastRuns() {
+        TestConnection client = connect("one");
+        String run = "format=1&attempts=2&host=web1&token=7&state=";
+        for (int day = 1; day <= 7; day++) {
+            put(client, "a/" + (9 - day), run + (day == 7 ? "running" : "failed") + "&started_ms=" + day);
+        }
+        put(client, "a/foreign", "not a run");
+        for (int job = 10; job < 60; job++) {
+            put(client, "b" + job + "/v1", run + "succeeded&started_ms=1&duration_ms=1500&status=0");
+        }
+        JsonObject page = get("/api/v1/jobs");
+        assertThat(page.get("more").getAsBoolean()).isTrue();
+        assertThat(page.get("complete").getAsBoolean()).isTrue();
+        assertThat(page.getAsJsonArray("jobs").get(0).getAsJsonObject().getAsJsonArray("runs"))
+                .map(each -> each.getAsJsonObject().get("key").getAsString() + " "
+                        + each.getAsJsonObject().get("state").getAsString())
+                .containsExactly("2 abandoned", "3 failed", "4 failed", "5 failed", "6 failed");
+        assertThat(names(get("/api/v1/jobs?after=b58").getAsJsonArray("jobs"))).containsExactly("b59");
+        assertThat(get("/api/v1/jobs?q=b10").toString())
+                .contains("\"duration_seconds\":1.5")
+                .doesNotContain("b11");
+    }
+
+    private static void put(TestConnection client, String nameAndKey, String value) {
+        client.apply(new Command.PutRecord(
+                Origin.NONE,
+                ".claviger/once/" + nameAndKey,
+                io.claviger.engine.Bytes.copyOf(value.getBytes(java.nio.charset.StandardCharsets.UTF_8)),
+                0,
+                Command.ANY_VERSION,
+                java.util.Optional.empty()));
+    }
+
+    @Test
     void sessionsRecordsAndEventsAreListed() {
         TestConnection one = connect("one");
         TestConnection two = connect("two");
@@ -305,7 +339,7 @@ class AdminApiE2eTest {
         JsonObject paths = get("/openapi.json").getAsJsonObject("paths");
         Set<String> described = new TreeSet<>();
         paths.keySet().stream().filter(AdminApi::has).forEach(described::add);
-        assertThat(described).hasSize(12).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
+        assertThat(described).hasSize(13).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {
             if (path.startsWith("/api/") && paths.getAsJsonObject(path).has("get")) {
                 JsonElement properties = paths.getAsJsonObject(path)

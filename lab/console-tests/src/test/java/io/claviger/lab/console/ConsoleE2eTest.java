@@ -9,6 +9,8 @@ import com.microsoft.playwright.options.AriaRole;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.kv.Value;
+import io.claviger.once.Attempt;
+import io.claviger.once.Once;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -124,6 +126,30 @@ class ConsoleE2eTest extends BrowserTest {
         assertShows(main(), "They wait for each other");
         assertThat(page.locator("tbody")).hasCount(2);
         assertThat(waits).noneMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    void O6_theLastRunsOfEachJobAreShown_asText() throws Exception {
+        visit("jobs");
+        assertShows(main(), "No one-time job has run");
+        LockClient client = client("backup.sh", "db-1");
+        client.once("<b>nightly</b>", "<img src=x onerror=alert(1)>").run(attempt -> {});
+        Once migrate = client.once("migrate", "v42");
+        try (Lease first = migrate.lock().acquire()) {
+            ((Attempt) migrate.begin(first).join()).exited(3).join();
+        }
+        Locator run = page.locator("tbody").filter(new Locator.FilterOptions().setHasText("migrate"));
+        assertShows(run, "failed (3)");
+        try (Lease second = migrate.lock().acquire()) {
+            migrate.begin(second).join();
+            assertShows(run, "running");
+            assertShows(run, "attempt 2");
+            shoot("jobs-running");
+        }
+        assertShows(run, "abandoned");
+        assertShows(page.locator("tbody").first(), "<img src=x onerror=alert(1)>");
+        assertShows(page.locator("tbody").first(), "succeeded");
+        assertThat(page.locator("img, b, script:not([src])")).hasCount(0);
     }
 
     @Test

@@ -30,6 +30,7 @@ class ConsoleScreensE2eTest extends BrowserTest {
         VIEWS.put("lock", List.of("lock/db%2Fmigrate", "claviger why"));
         VIEWS.put("semaphore", List.of("lock/ci%2Fslots", "claviger why"));
         VIEWS.put("free", List.of("lock/nightly", "claviger history"));
+        VIEWS.put("jobs", List.of("jobs", "claviger once ls"));
         VIEWS.put("sessions", List.of("sessions", "claviger sessions"));
         VIEWS.put("records", List.of("records", "claviger kv list"));
         VIEWS.put("server", List.of("server", "claviger status"));
@@ -66,6 +67,9 @@ class ConsoleScreensE2eTest extends BrowserTest {
         for (int i = 0; i < 60; i++) {
             checkout.lock("orders/" + (1_000 + i)).acquire();
             checkout.keyValues().put("jobs/" + i, Value.text("x".repeat(i * 100)));
+        }
+        for (int day = 1; day <= 3; day++) {
+            checkout.once("reports/daily", "2026-03-0" + day).run(attempt -> {});
         }
         List<CompletableFuture<Lease>> waits = new ArrayList<>();
         for (int i = 1; i <= 7; i++) {

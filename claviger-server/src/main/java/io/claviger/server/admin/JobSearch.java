@@ -1,0 +1,157 @@
+package io.claviger.server.admin;
+
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.RecordView;
+import io.claviger.internal.DerivedNames;
+import io.claviger.kv.Entry;
+import io.claviger.kv.Value;
+import io.claviger.once.JobRun;
+import io.claviger.server.sequencer.Sequencer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One search for a page of one-time jobs, each with its last runs. The engine's thread only lists the records, in short
+ * steps. Other threads parse them, and keep no more than the page.
+ */
+final class JobSearch {
+    /** How many runs of each job are shown. */
+    static final int RUNS = 5;
+
+    /** A search ends after this many records, so that a job with very many keys cannot make it slow. */
+    static final int MAX_RECORDS = 100_000;
+
+    private static final int STEP_RECORDS = 1_000;
+    private static final int STEP_BYTES = 1 << 20;
+    private static final int MAX_HOST_LENGTH = 255;
+
+    private static final Comparator<Found> NEWEST_FIRST = Comparator.<Found>comparingLong(
+                    found -> found.run().startedMillis())
+            .thenComparing(found -> found.run().key())
+            .reversed();
+
+    /**
+     * A page of jobs.
+     *
+     * @param more whether more jobs follow
+     * @param complete false if the search has ended before the last record
+     */
+    record Jobs(long timeMillis, List<Job> jobs, boolean more, boolean complete) {}
+
+    record Job(String name, List<Run> runs) {}
+
+    record Run(
+            String key,
+            String state,
+            String host,
+            int attempts,
+            long startedMillis,
+            @Nullable Double durationSeconds,
+            @Nullable Integer exitStatus) {
+        static Run of(JobRun run) {
+            return new Run(
+                    run.key(),
+                    run.state().word(),
+                    run.host().substring(0, Math.min(run.host().length(), MAX_HOST_LENGTH)),
+                    run.attempts(),
+                    run.started().toEpochMilli(),
+                    run.duration().map(length -> length.toMillis() / 1e3).orElse(null),
+                    run.exitStatus().isPresent() ? run.exitStatus().getAsInt() : null);
+        }
+
+        Run abandoned() {
+            return new Run(key, JobRun.State.ABANDONED.word(), host, attempts, startedMillis, null, null);
+        }
+    }
+
+    /** A run, with what it takes to tell whether it is abandoned. */
+    private record Found(Run run, boolean running, long token, long version) {}
+
+    private final Sequencer sequencer;
+    private final String prefix;
+    private final String afterName;
+    private final Executor threads;
+    private final NavigableMap<String, List<Found>> jobs = new TreeMap<>();
+    private int read;
+
+    /**
+     * @param prefix the start of the jobs' names
+     * @param afterName the last name of the previous page; empty for the first page
+     */
+    JobSearch(Sequencer sequencer, String prefix, String afterName, Executor threads) {
+        this.sequencer = sequencer;
+        this.prefix = prefix;
+        this.afterName = afterName;
+        this.threads = threads;
+    }
+
+    CompletionStage<Object> start() {
+        return readAfter("").thenCompose(complete -> sequencer.query(machine -> page(machine, complete)));
+    }
+
+    /** Completes with whether all records were read. */
+    private CompletionStage<Boolean> readAfter(String key) {
+        return sequencer
+                .query(machine -> machine.records(DerivedNames.ONCE_PREFIX + prefix, key, STEP_RECORDS, STEP_BYTES))
+                .thenComposeAsync(
+                        step -> {
+                            if (step.isEmpty() || read >= MAX_RECORDS) {
+                                return CompletableFuture.completedFuture(step.isEmpty());
+                            }
+                            read += step.size();
+                            step.forEach(this::add);
+                            return readAfter(step.get(step.size() - 1).key());
+                        },
+                        threads);
+    }
+
+    private void add(RecordView record) {
+        Entry entry =
+                new Entry(record.key(), Value.bytes(record.value().toArray()), record.version(), Optional.empty());
+        JobRun.of(entry)
+                .filter(run -> run.name().startsWith(prefix) && run.name().compareTo(afterName) > 0)
+                .ifPresent(run -> {
+                    List<Found> runs = jobs.computeIfAbsent(run.name(), name -> new ArrayList<>());
+                    runs.add(new Found(Run.of(run), run.state() == JobRun.State.RUNNING, run.token(), entry.version()));
+                    runs.sort(NEWEST_FIRST);
+                    if (runs.size() > RUNS) {
+                        runs.remove(RUNS);
+                    }
+                    if (jobs.size() > Console.PAGE + 1) {
+                        jobs.pollLastEntry();
+                    }
+                });
+    }
+
+    private Jobs page(LockMachine machine, boolean complete) {
+        List<Job> shown = jobs.entrySet().stream()
+                .limit(Console.PAGE)
+                .map(job -> new Job(
+                        job.getKey(),
+                        job.getValue().stream()
+                                .map(found -> isAbandoned(machine, job.getKey(), found)
+                                        ? found.run().abandoned()
+                                        : found.run())
+                                .toList()))
+                .toList();
+        return new Jobs(System.currentTimeMillis(), shown, jobs.size() > Console.PAGE, complete);
+    }
+
+    /** The attempt may have reported its end and released the lock since its record was read. */
+    private static boolean isAbandoned(LockMachine machine, String name, Found found) {
+        return found.running()
+                && machine.lock(name, 1, 0).stream()
+                        .flatMap(lock -> lock.holders().stream())
+                        .noneMatch(holder -> holder.token() == found.token())
+                && machine.records(DerivedNames.onceRecord(name, found.run().key()), "", 1, STEP_BYTES).stream()
+                        .anyMatch(record -> record.version() == found.version());
+    }
+}
