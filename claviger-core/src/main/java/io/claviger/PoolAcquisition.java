@@ -64,8 +64,8 @@ final class PoolAcquisition {
         asked.whenComplete((permit, failure) -> {
             if (failure == null) {
                 permit.ifPresentOrElse(this::admitted, () -> then(checked, () -> result.complete(Optional.empty())));
-            } else if (Reasons.has(failure, Rejection.CAPACITY_MISMATCH)) {
-                then(checked, () -> result.completeExceptionally(otherSize()));
+            } else if (Callbacks.cause(failure) instanceof RejectedException refusal) {
+                then(checked, () -> result.completeExceptionally(explained(refusal)));
             } else if (!asked.isCancelled()) {
                 result.completeExceptionally(Callbacks.cause(failure));
             }
@@ -83,7 +83,10 @@ final class PoolAcquisition {
         });
     }
 
-    private RejectedException otherSize() {
+    private RejectedException explained(RejectedException refusal) {
+        if (!Reasons.has(refusal, Rejection.CAPACITY_MISMATCH)) {
+            return refusal;
+        }
         return new RejectedException("'" + pool + "' is in use, but not as a pool of " + items.size()
                 + " items. Name the same items as its other callers, or give the pool another name");
     }
