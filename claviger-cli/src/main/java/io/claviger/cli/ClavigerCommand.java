@@ -16,6 +16,7 @@ import io.claviger.cli.command.ConnectionHelp;
 import io.claviger.cli.command.GroupCommand;
 import io.claviger.cli.doctor.DoctorCommand;
 import io.claviger.cli.kv.KvCommand;
+import io.claviger.cli.once.OnceCommand;
 import io.claviger.cli.options.ArgumentRules;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -72,6 +73,7 @@ final class ClavigerCommand extends GroupCommand {
             Map.entry("show", ShowCommand.class),
             Map.entry("history", HistoryCommand.class),
             Map.entry("unlock", UnlockCommand.class),
+            Map.entry("once", OnceCommand.class),
             Map.entry("kv", KvCommand.class),
             Map.entry("serve", ServeCommand.class),
             Map.entry("status", StatusCommand.class),

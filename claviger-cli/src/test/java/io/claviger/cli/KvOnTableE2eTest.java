@@ -7,6 +7,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.kv.Value;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,6 +57,23 @@ class KvOnTableE2eTest {
         assertThat(stored("k").form()).isEqualTo(Value.Form.JSON);
         // The members are sorted and the numbers have no extra zeros, so the table contains the value as a map.
         assertThat(new String(kv("kv", "get", "k").bytes(), UTF_8)).isEqualTo("{\"a\":true,\"b\":2.5}");
+    }
+
+    @Test
+    void O1_aJobSucceedsOnce_andTheOtherLayoutNamesThisOne() throws Exception {
+        assertThat(kv("run", "--once", "v1", "job", "--", "false").status()).isEqualTo(1);
+        assertDone(kv("run", "--once", "v1", "job", "--", "true"));
+        assertDone(kv("run", "--once", "v1", "job", "--", "false"));
+        assertThat(kv("once", "ls").out()).containsPattern("job +v1 +succeeded +\\S+ +2 ");
+        assertDone(kv("once", "forget", "job", "v1"));
+        assertThat(kv("run", "--one-of", "a,b", "gpus", "--", "true").err()).contains("A Claviger server");
+        InJvm create = InJvm.start(new ClientOpener(), Emulated.here(), "table", "create", table + "-native");
+        assertDone(create);
+        url = Emulated.url(table + "-native");
+        for (InJvm refused : List.of(kv("run", "--once", "v1", "job", "--", "true"), kv("once", "ls"))) {
+            assertThat(refused.status()).isEqualTo(2);
+            assertThat(refused.err()).contains("the layout dynalock has them");
+        }
     }
 
     @Test

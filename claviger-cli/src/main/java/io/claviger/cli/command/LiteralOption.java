@@ -41,6 +41,17 @@ public final class LiteralOption {
         }
     }
 
+    /**
+     * Refuses the value of an option that was probably not meant so, unless this option is set.
+     *
+     * @throws BadOptionException with the problem
+     */
+    public void refuse(String option, String problem) {
+        if (!literal) {
+            throw new BadOptionException(option, problem + ". If the value is right, add " + SuspectNames.LITERAL);
+        }
+    }
+
     /** Refuses a prefix that was meant as an option, unless names begin with it. A prefix may end anywhere, even at a blank. */
     public void checkPrefix(String prefix, BooleanSupplier exists) {
         if (SuspectNames.beginsWithOtherDash(prefix)) {

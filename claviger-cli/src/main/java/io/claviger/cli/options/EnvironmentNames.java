@@ -22,7 +22,10 @@ public final class EnvironmentNames {
             "CLAVIGER_URL",
             "CLAVIGER_LOCK",
             "CLAVIGER_TOKEN",
-            "CLAVIGER_KEY");
+            "CLAVIGER_KEY",
+            "CLAVIGER_ATTEMPT",
+            "CLAVIGER_ONCE_KEY",
+            "CLAVIGER_SLOT");
 
     /**
      * Matches the variables that Kubernetes sets in every container for a service whose name begins with "claviger".

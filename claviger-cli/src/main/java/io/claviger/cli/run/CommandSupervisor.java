@@ -2,6 +2,7 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.process.LockedCommand;
+import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.Stopper;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +34,8 @@ final class CommandSupervisor {
 
     /** Whether a lock is lost, or cannot be renewed in time. The user has been told. */
     private boolean lost;
+
+    private Optional<Signals.Kind> firstSignal = Optional.empty();
 
     /**
      * Creates a supervisor for a command that was just started.
@@ -95,10 +98,16 @@ final class CommandSupervisor {
         return lost;
     }
 
+    /** Returns the first signal that has asked the command to stop. */
+    Optional<Signals.Kind> firstSignal() {
+        return firstSignal;
+    }
+
     private void handle(@Nullable HolderEvent event) {
         if (event instanceof HolderEvent.Lost loss) {
             validity.lost(loss);
         } else if (event instanceof HolderEvent.Signalled signal) {
+            firstSignal = firstSignal.or(() -> Optional.of(signal.signal()));
             command.passOn(signal.signal());
         }
     }

@@ -2,6 +2,7 @@ package io.claviger.cli.run;
 
 import io.claviger.Lease;
 import io.claviger.MultiLease;
+import io.claviger.PoolLease;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
@@ -51,6 +52,7 @@ public final class HoldCommand extends CliCommand {
     @Override
     protected int run() throws InterruptedException {
         LockSelection selection = LockSelection.of(List.of(lock), locking);
+        ItemList.checkVariable(locking, context.environment());
         Connection connection = new Connection(
                 options, name(), locking.more.sessionTtl, locking.more.lease, Optional.of(Duration.ZERO));
         try (Holder holder = new Holder(selection, connection, context, this::complain)) {
@@ -58,7 +60,10 @@ public final class HoldCommand extends CliCommand {
             holder.use(leases);
             Lease lease = leases.leases().get(0);
             out().println("held " + TerminalText.of(lease.name())
-                    + (RunCommand.hasToken(lease) ? " token " + lease.token().value() : ""));
+                    + (JobEnvironment.hasToken(lease)
+                            ? " token " + lease.token().value()
+                            : "")
+                    + (lease instanceof PoolLease pooled ? " item " + TerminalText.of(pooled.item()) : ""));
             out().flush();
             if (untilEof) {
                 reportEndOfInput(holder);

@@ -70,7 +70,12 @@ final class Holder implements AutoCloseable {
     /** Checks leases that were just granted. */
     interface Check {
         /** Returns whether the leases are valid for long enough. <b>May block</b> for a renewal. */
-        boolean isEnough(MultiLease leases) throws InterruptedException;
+        boolean isEnough(MultiLease leases) throws EndedException, InterruptedException;
+    }
+
+    /** Returns the client that has granted the locks. */
+    LockClient client() {
+        return Objects.requireNonNull(client);
     }
 
     /** Returns the queue in which all events arrive. */
@@ -134,13 +139,15 @@ final class Holder implements AutoCloseable {
             }
             throw failed(failed.failure());
         }
+        if (event instanceof HolderEvent.Done) {
+            throw new EndedException(0);
+        }
         Optional<MultiLease> granted = ((HolderEvent.Answered) event).leases();
         if (granted.isEmpty()) {
             if (selection.skips()) {
                 throw new EndedException(0);
             }
-            LockClient asked = Objects.requireNonNull(client);
-            say.accept(NotGranted.line(selection, connection, context.opener(), asked));
+            say.accept(NotGranted.line(selection, connection, context.opener(), client()));
             throw new EndedException(ExitCodes.NOT_GRANTED);
         }
         return granted;
@@ -175,7 +182,8 @@ final class Holder implements AutoCloseable {
                     ? locks.acquire(limit.get().isNegative() ? Duration.ZERO : limit.get())
                     : Optional.of(locks.acquire());
             unused = granted.orElse(null);
-            events.add(new HolderEvent.Answered(granted));
+            boolean done = granted.isEmpty() && !selection.skips() && selection.isDone(opened);
+            events.add(done ? new HolderEvent.Done() : new HolderEvent.Answered(granted));
         } catch (InterruptedException e) {
             // Only a signal interrupts this thread. The main thread has handled the signal and does not wait for an
             // answer.

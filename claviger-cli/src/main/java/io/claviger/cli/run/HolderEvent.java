@@ -18,6 +18,9 @@ sealed interface HolderEvent {
      */
     record Answered(Optional<MultiLease> leases) implements HolderEvent {}
 
+    /** The lock was not granted, but its one-time job has succeeded. */
+    record Done() implements HolderEvent {}
+
     /** The request for the locks failed. */
     record Failed(RuntimeException failure) implements HolderEvent {}
 

@@ -34,6 +34,10 @@ public record LockSelection(
 
     private record Writer() implements Kind {}
 
+    private record Pooled(List<String> items) implements Kind {}
+
+    private record OneTime(OncePlan plan) implements Kind {}
+
     /**
      * Checks the names and the options.
      *
@@ -48,8 +52,18 @@ public record LockSelection(
                 List.copyOf(names),
                 waitLimit(options.waiting),
                 options.waiting.skips(),
-                kind(options),
+                options.kind.items.map(items -> pool(items, names, options)).orElseGet(() -> kind(options)),
                 options(options));
+    }
+
+    /** Returns this selection as the lock of a one-time job. */
+    LockSelection forJob(OncePlan plan) {
+        return new LockSelection(names, waitLimit, skips, new OneTime(plan), options);
+    }
+
+    /** Returns whether the lock is not needed any more: it is that of a one-time job that has succeeded. <b>May block.</b> */
+    boolean isDone(LockClient client) {
+        return kind instanceof OneTime once && once.plan().hasSucceeded(client);
     }
 
     /** Returns all the locks, combined into one. */
@@ -61,6 +75,10 @@ public record LockSelection(
             lock = name -> client.readWriteLock(name, options).readLock();
         } else if (kind instanceof Writer) {
             lock = name -> client.readWriteLock(name, options).writeLock();
+        } else if (kind instanceof Pooled pool) {
+            lock = name -> client.pool(name, pool.items(), options).asLock();
+        } else if (kind instanceof OneTime once) {
+            lock = name -> once.plan().of(client).withOptions(options).lock();
         } else {
             lock = name -> client.lock(name, options);
         }
@@ -83,6 +101,15 @@ public record LockSelection(
         }
         boolean triesOnce = options.noWait || (options.skips() && options.limit.isEmpty());
         return triesOnce ? Optional.of(Duration.ZERO) : options.limit;
+    }
+
+    private static Kind pool(String items, List<String> names, LockingOptions options) {
+        String first = options.kindOption().orElseThrow();
+        if (!first.equals(ItemList.OPTION)) {
+            throw new BadOptionException(
+                    ItemList.OPTION, "cannot be combined with " + first + ": each holder of a pool has one item");
+        }
+        return new Pooled(ItemList.parse(items, names, options.literal));
     }
 
     private static Kind kind(LockingOptions options) {

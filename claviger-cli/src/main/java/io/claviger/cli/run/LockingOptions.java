@@ -30,6 +30,17 @@ final class LockingOptions {
         this.waiting = waiting;
     }
 
+    /** Returns the first option that asks for another kind than a plain lock. That of a pool comes last. */
+    Optional<String> kindOption() {
+        if (kind.capacity.isPresent() || more.permits.isPresent()) {
+            return Optional.of(kind.capacity.isPresent() ? "--capacity" : "--permits");
+        }
+        if (kind.shared || kind.exclusive) {
+            return Optional.of(kind.shared ? "--shared" : "--exclusive");
+        }
+        return kind.items.map(items -> ItemList.OPTION);
+    }
+
     @Heading("Waiting")
     static class Waiting {
         @Option(name = "--wait", label = "30s", description = "give up after this time (exit status 123)")
@@ -71,6 +82,9 @@ final class LockingOptions {
 
         @Option(name = "--exclusive", description = "a reader-writer lock: hold it as the writer")
         boolean exclusive;
+
+        @Option(name = ItemList.OPTION, label = "a,b", description = "a pool: each holder gets one of these items")
+        Optional<String> items = Optional.empty();
     }
 
     @Heading(CommandHelp.MORE)

@@ -1,6 +1,5 @@
 package io.claviger.cli.run;
 
-import io.claviger.Lease;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
@@ -21,10 +20,7 @@ import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** {@code claviger run}: runs a command under one or more locks. */
 @Command(
@@ -34,9 +30,10 @@ import java.util.stream.Collectors;
             "",
             "  claviger run nightly -- ./backup.sh                wait for the lock, then run",
             "  claviger run --capacity 10 slot -- ./reindex.sh    one of ten at a time",
+            "  claviger run --one-of a,b gpus -- ./train.sh       CLAVIGER_SLOT is a or b",
             "",
             "Once per night, with this line in the crontab of every host:",
-            "  0 3 * * *  claviger run --skip --at-least 10m nightly -- ./backup.sh",
+            "  0 3 * * *  claviger run --once-per day nightly -- ./backup.sh",
             ""
         },
         usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
@@ -48,24 +45,25 @@ import java.util.stream.Collectors;
             "  CLAVIGER_LOCK   the name of the lock",
             "  CLAVIGER_KEY    a secret: each program that has it can release the lock",
             "  CLAVIGER_URL    the server, if --url was given",
+            "  CLAVIGER_SLOT   the item, with --one-of",
+            "  CLAVIGER_ATTEMPT, CLAVIGER_ONCE_KEY  the attempt from 1, and the key of --once",
             "",
             "Every option can be a variable: --no-wait is CLAVIGER_NO_WAIT=true."
         },
         footer = {
-            "Exit status: that of COMMAND, or 122 lock lost, 123 not granted, 125 no server,",
-            "126 COMMAND cannot be executed, 127 COMMAND not found."
+            "Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left,",
+            "122 lock lost, 123 not granted, 125 no server, 126 COMMAND cannot be executed,",
+            "127 COMMAND not found."
         })
 @Heading("If the lock is lost")
 public final class RunCommand extends CliCommand {
     private static final String SEPARATOR = "--";
 
-    /**
-     * Removed from the command's environment. The command may run on behalf of others, and may print its environment.
-     */
-    private static final String PASSWORD_VARIABLE = "CLAVIGER_PASSWORD";
-
     @OptionGroup
     private final LockingOptions locking = new LockingOptions(new LockingOptions.WaitingOrSkipping());
+
+    @OptionGroup
+    private final OnceOptions once = new OnceOptions();
 
     @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
@@ -83,13 +81,23 @@ public final class RunCommand extends CliCommand {
     @Override
     protected int run() throws InterruptedException {
         List<String> command = command();
-        LockSelection selection = LockSelection.of(names(command), locking);
+        List<String> names = names(command);
+        Optional<OncePlan> plan = once.plan(names, locking, context.environment(), this::complain);
+        ItemList.checkVariable(locking, context.environment());
+        LockSelection locks = LockSelection.of(names, locking);
+        LockSelection selection = plan.map(locks::forJob).orElse(locks);
         Connection connection = connection(command.get(0));
         try (Holder holder = new Holder(selection, connection, context, this::complain)) {
             LockedCommand.require(
                     command.get(0), Optional.ofNullable(context.environment().get("PATH")));
-            MultiLease leases = holder.acquire(granted -> new ValidityWatch(granted, grace).leavesTime());
-            return runHolding(leases, holder, selection, command, connection);
+            // Without the option, the command inherits the variable, if it is set.
+            Optional<String> url = Optional.of(connection.url())
+                    .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
+            Attempts attempts = plan.<Attempts>map(job -> new RecordedAttempts(job, holder, url, this::complain))
+                    .orElse(Attempts.UNCOUNTED);
+            Holder.Check lasts = granted -> new ValidityWatch(granted, grace).leavesTime();
+            MultiLease leases = holder.acquire(granted -> lasts.isEnough(granted) && attempts.begin(granted, lasts));
+            return runHolding(leases, holder, selection, attempts, command, url);
         } catch (CannotRunException e) {
             if (!e.isOfSignal()) {
                 complain(String.valueOf(e.getMessage()));
@@ -126,10 +134,16 @@ public final class RunCommand extends CliCommand {
 
     /** Runs the command under the locks and returns the exit status. */
     private int runHolding(
-            MultiLease leases, Holder holder, LockSelection selection, List<String> command, Connection connection)
+            MultiLease leases,
+            Holder holder,
+            LockSelection selection,
+            Attempts attempts,
+            List<String> command,
+            Optional<String> url)
             throws InterruptedException, CannotRunException {
         Optional<Signals.Kind> signal = holder.pendingSignal();
         if (signal.isPresent()) {
+            attempts.notStarted();
             return signal.get().status();
         }
         // Before the start, because a lease that is lost meanwhile no longer tells its end.
@@ -137,21 +151,26 @@ public final class RunCommand extends CliCommand {
         Optional<HolderEvent.Lost> loss = validity.loss();
         if (loss.isPresent()) {
             complain(Holder.lost(loss.get().name(), loss.get().reason()) + " before the command started");
+            attempts.notStarted();
             return ExitCodes.LOST;
         }
-        // Without the option, the command inherits the variable, if it is set.
-        boolean hasUrl = spec.commandLine().getParseResult().hasMatchedOption("--url");
-        LockedCommand started = LockedCommand.start(new LockedCommand.Plan(
+        LockedCommand.Plan plan = new LockedCommand.Plan(
                 command,
                 environment -> {
-                    describe(leases, selection, environment);
-                    if (hasUrl) {
-                        environment.put("CLAVIGER_URL", connection.url());
-                    }
+                    JobEnvironment.describe(leases, selection.names(), environment);
+                    attempts.describe(environment);
+                    url.ifPresent(given -> environment.put("CLAVIGER_URL", given));
                 },
                 grace,
                 validity::untilEnd,
-                status -> holder.events().add(new HolderEvent.CommandEnded(status))));
+                status -> holder.events().add(new HolderEvent.CommandEnded(status)));
+        LockedCommand started;
+        try {
+            started = LockedCommand.start(plan);
+        } catch (CannotRunException refused) {
+            attempts.notStarted();
+            throw refused;
+        }
         holder.use(leases);
         CommandSupervisor supervisor =
                 new CommandSupervisor(started, selection.quoted(), validity, grace, this::complain, holder.events());
@@ -160,38 +179,9 @@ public final class RunCommand extends CliCommand {
             holder.giveBackLost(leases);
             return ExitCodes.LOST;
         }
+        int result = attempts.ended(status, supervisor.firstSignal().or(holder::pendingSignal));
         holder.report(leases, status);
-        return holder.release(leases, "the command") ? status : ExitCodes.LOST;
-    }
-
-    /** Adds the variables that describe the locks to the command's environment, and removes the password. */
-    private static void describe(MultiLease leases, LockSelection selection, Map<String, String> environment) {
-        Map<String, Lease> byName =
-                leases.leases().stream().collect(Collectors.toMap(Lease::name, Function.identity()));
-        List<Lease> inOrder = selection.names().stream().map(byName::get).toList();
-        environment.put("CLAVIGER_LOCK", joined(inOrder, Lease::name));
-        if (inOrder.stream().allMatch(RunCommand::hasToken)) {
-            environment.put(
-                    "CLAVIGER_TOKEN",
-                    joined(inOrder, lease -> String.valueOf(lease.token().value())));
-        } else {
-            environment.remove("CLAVIGER_TOKEN");
-        }
-        environment.put("CLAVIGER_KEY", joined(inOrder, Lease::key));
-        environment.remove(PASSWORD_VARIABLE);
-    }
-
-    /** Returns whether the lease has a fencing token. A DynamoDB table can be used without tokens. */
-    static boolean hasToken(Lease lease) {
-        try {
-            return lease.token().value() > 0;
-        } catch (UnsupportedOperationException none) {
-            return false;
-        }
-    }
-
-    private static String joined(List<Lease> leases, Function<Lease, String> part) {
-        return leases.stream().map(part).collect(Collectors.joining(","));
+        return holder.release(leases, "the command") ? result : ExitCodes.LOST;
     }
 
     /** Returns the words after the first {@code --}. */
@@ -217,7 +207,9 @@ public final class RunCommand extends CliCommand {
     private List<String> names(List<String> command) {
         int count = words.size() - command.size();
         if (count < 1) {
-            throw new BadOptionException("no lock. Write its name before '--': claviger run NAME -- COMMAND");
+            throw new BadOptionException(once.missingName()
+                    .or(() -> locking.kind.items.map(ItemList::missingName))
+                    .orElse("no lock. Write its name before '--': claviger run NAME -- COMMAND"));
         }
         return words.subList(0, count);
     }

@@ -1,0 +1,19 @@
+package io.claviger.cli.once;
+
+import io.claviger.cli.command.GroupCommand;
+import io.claviger.cli.options.Command;
+
+/** {@code claviger once}: groups the commands for the runs of one-time jobs. */
+@Command(
+        name = "once",
+        header = {
+            "List the runs of one-time jobs, or let a job run again.",
+            "",
+            "  claviger run --once v42 migrate -- ./migrate.sh    start such a job",
+            "  claviger once ls",
+            "  claviger once forget migrate v42",
+            ""
+        },
+        usage = "claviger once COMMAND",
+        subcommands = {OnceListCommand.class, OnceForgetCommand.class})
+public final class OnceCommand extends GroupCommand {}

@@ -1,0 +1,42 @@
+package io.claviger.cli.once;
+
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.cli.command.CliCommand;
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.OptionGroup;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.once.JobRuns;
+import java.util.function.ToIntFunction;
+
+/** Base class of the commands for runs. Opens the client, and turns failures into messages and exit statuses. */
+abstract class RunsCommand extends CliCommand {
+    @OptionGroup
+    private final ConnectionOptions connection = new ConnectionOptions();
+
+    @OptionGroup
+    final LiteralOption literal = new LiteralOption();
+
+    RunsCommand(CliContext context) {
+        super(context);
+    }
+
+    /** Connects, and returns the exit status of the work. */
+    final int withRuns(ToIntFunction<JobRuns> work) {
+        try (LockClient client = context.opener().open(Connection.of(connection, name()))) {
+            try {
+                return work.applyAsInt(JobRuns.of(client));
+            } catch (RejectedException refused) {
+                complain(TerminalText.of(String.valueOf(refused.getMessage())));
+                return ExitCodes.NOT_GRANTED;
+            } catch (UnsupportedOperationException | IllegalArgumentException wrong) {
+                throw new BadOptionException(String.valueOf(wrong.getMessage()));
+            }
+        }
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * {@code claviger once}: lists and forgets the runs of one-time jobs, on every backend with records. Start with
+ * {@link io.claviger.cli.once.OnceCommand}.
+ *
+ * <p>Internal; may change in any release.
+ */
+@NullMarked
+package io.claviger.cli.once;
+
+import org.jspecify.annotations.NullMarked;

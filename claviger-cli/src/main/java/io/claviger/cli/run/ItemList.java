@@ -1,0 +1,63 @@
+package io.claviger.cli.run;
+
+import io.claviger.Pool;
+import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.output.LockWords;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Reads the items of a pool from the value of {@code --one-of}. */
+final class ItemList {
+    static final String OPTION = "--one-of";
+    static final String VARIABLE = "CLAVIGER_ONE_OF";
+
+    private ItemList() {}
+
+    /** Explains a missing name. The shell may have dropped an empty list. */
+    static String missingName(String items) {
+        return "no lock: " + LockWords.quoted(items) + " is the list of --one-of. Is a variable empty?"
+                + " Write both: claviger run --one-of a,b NAME -- COMMAND";
+    }
+
+    /** Refuses an empty variable. If it counted as not set, the command would run without an item. */
+    static void checkVariable(LockingOptions options, Map<String, String> environment) {
+        if (options.kind.items.isEmpty() && environment.containsKey(VARIABLE)) {
+            throw new BadOptionException(VARIABLE + " is empty. Name the items of the pool, or unset it");
+        }
+    }
+
+    /**
+     * Returns the items, without the blanks around them.
+     *
+     * @param names the names on the command line
+     * @throws BadOptionException if the list is invalid, or was probably not meant so
+     */
+    static List<String> parse(String text, List<String> names, LiteralOption literal) {
+        if (names.size() > 1) {
+            throw new BadOptionException(
+                    OPTION,
+                    "needs exactly one name, but there are " + names.size()
+                            + ". Write the items as one word: --one-of a,b,c NAME");
+        }
+        String shown = LockWords.quoted(text);
+        if (text.indexOf('\uFFFD') >= 0) {
+            throw new BadOptionException("the locale cannot represent the items " + shown + ". Set LC_ALL=C.UTF-8");
+        }
+        List<String> items = Stream.of(text.split(",", -1)).map(String::strip).toList();
+        try {
+            Pool.check(names.get(0), items);
+        } catch (IllegalArgumentException invalid) {
+            throw new BadOptionException(OPTION, shown + " is invalid: " + invalid.getMessage());
+        }
+        items.forEach(literal::check);
+        if (items.size() == 1 && items.get(0).matches(".*[ ;|，、].*")) {
+            literal.refuse(OPTION, shown + " would be a single item. Separate the items with commas");
+        }
+        if (text.strip().matches("\\[[^\\]]*\\]|\\{[^}]*\\}")) {
+            literal.refuse(OPTION, shown + " has brackets, which would be part of the items. Leave them out");
+        }
+        return items;
+    }
+}

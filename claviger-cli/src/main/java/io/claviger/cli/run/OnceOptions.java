@@ -1,0 +1,153 @@
+package io.claviger.cli.run;
+
+import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.output.LockWords;
+import io.claviger.cli.process.HostCalendar;
+import io.claviger.once.CalendarPeriod;
+import io.claviger.once.Once;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** The options that make a command a one-time job, and their rules. */
+@Heading("Succeed once, on one of several hosts")
+final class OnceOptions {
+    /** The variables of these options. */
+    static final List<String> VARIABLES = List.of("CLAVIGER_ONCE", "CLAVIGER_ONCE_PER", "CLAVIGER_ATTEMPTS");
+
+    private static final String ONCE = "--once";
+    private static final String ONCE_PER = "--once-per";
+
+    /** The words that users type for a period. */
+    private static final Map<String, String> PERIOD_WORDS = Map.of(
+            "hour", "hour", "hourly", "hour", "day", "day", "daily", "day", "week", "week", "weekly", "week", "month",
+            "month", "monthly", "month");
+
+    @Option(name = ONCE, label = "KEY", description = "run unless it has succeeded with this key")
+    private Optional<String> key = Optional.empty();
+
+    @Option(
+            name = ONCE_PER,
+            label = "day",
+            description = "the key is the current hour, day, week or month",
+            converter = Converters.Word.class)
+    private Optional<String> period = Optional.empty();
+
+    @Option(name = "--attempts", label = "3", description = "attempts of all hosts together (then status 121)")
+    private Optional<Integer> attempts = Optional.empty();
+
+    /** Explains a missing name if the shell may have dropped an empty key. Returns empty without {@code --once}. */
+    Optional<String> missingName() {
+        return key.map(taken -> "no lock: " + LockWords.quoted(taken) + " is the key of --once. Is a variable empty?"
+                + " Write both: claviger run --once KEY NAME -- COMMAND");
+    }
+
+    /**
+     * Checks the options, and takes the key of a period from the calendar.
+     *
+     * @param say prints a warning
+     * @return empty if the command is no one-time job
+     * @throws BadOptionException if a value is invalid, or contradicts another option
+     */
+    Optional<OncePlan> plan(
+            List<String> names, LockingOptions locking, Map<String, String> environment, Consumer<String> say) {
+        if (key.isEmpty() && period.isEmpty()) {
+            checkUnused(environment);
+            return Optional.empty();
+        }
+        if (key.isPresent() && period.isPresent()) {
+            throw new BadOptionException(
+                    ONCE, "cannot be combined with --once-per, which takes the key from the calendar");
+        }
+        String option = key.isPresent() ? ONCE : ONCE_PER;
+        Optional<String> kind = locking.kindOption();
+        if (kind.isPresent()) {
+            throw new BadOptionException(
+                    option, "cannot be combined with " + kind.get() + ": a one-time job needs a plain lock");
+        }
+        if (names.size() > 1) {
+            throw new BadOptionException(
+                    option,
+                    "needs exactly one name, but there are " + names.size()
+                            + ". For more locks, begin the command with another claviger run");
+        }
+        key.ifPresent(text -> checkKey(text, locking.literal));
+        Optional<OncePlan.Period> current = period.map(word -> current(period(word), environment, say));
+        OncePlan plan = new OncePlan(
+                names.get(0),
+                current.map(OncePlan.Period::key).orElseGet(key::orElseThrow),
+                current,
+                attempts.orElse(Once.DEFAULT_ATTEMPTS));
+        try {
+            Once.check(plan.name(), plan.key());
+        } catch (IllegalArgumentException invalid) {
+            throw new BadOptionException(option, "is invalid: " + invalid.getMessage());
+        }
+        return Optional.of(plan);
+    }
+
+    private void checkUnused(Map<String, String> environment) {
+        // Other empty variables count as not set. Here, the job would then run on every host.
+        for (String variable : VARIABLES.subList(0, 2)) {
+            if (environment.containsKey(variable)) {
+                throw new BadOptionException(
+                        variable + " is empty. Give it a value, or unset it to run the command every time");
+            }
+        }
+        if (attempts.isPresent()) {
+            throw new BadOptionException("--attempts", "needs --once or --once-per as well");
+        }
+    }
+
+    /** A mistaken key would silently run the job again, or never again. */
+    private static void checkKey(String text, LiteralOption literal) {
+        if (text.isBlank()) {
+            return;
+        }
+        String shown = LockWords.quoted(text);
+        if (text.indexOf('\uFFFD') >= 0) {
+            throw new BadOptionException("the locale cannot represent the key " + shown + ". Set LC_ALL=C.UTF-8");
+        }
+        literal.check(text);
+        String meant = PERIOD_WORDS.get(text.toLowerCase(Locale.ROOT).replaceFirst("^per[ -]", ""));
+        if (meant != null) {
+            literal.refuse(ONCE, shown + " would run the job once, and never again. Write --once-per " + meant);
+        }
+        if (text.matches("(?s).*\\$[({A-Za-z_].*")) {
+            literal.refuse(ONCE, shown + " has a variable or a command that was not replaced by its value");
+        }
+    }
+
+    private static CalendarPeriod period(String word) {
+        try {
+            return CalendarPeriod.parse(word);
+        } catch (IllegalArgumentException unknown) {
+            String meant = PERIOD_WORDS.get(word.toLowerCase(Locale.ROOT));
+            throw new BadOptionException(
+                    ONCE_PER, unknown.getMessage() + (meant == null ? "" : ". Write --once-per " + meant));
+        }
+    }
+
+    private static OncePlan.Period current(CalendarPeriod unit, Map<String, String> environment, Consumer<String> say) {
+        if (unit == CalendarPeriod.HOUR) {
+            return new OncePlan.Period(unit, ZonedDateTime.now(ZoneOffset.UTC));
+        }
+        ZonedDateTime now = HostCalendar.now(environment)
+                .orElseThrow(() -> new BadOptionException(
+                        ONCE_PER,
+                        "needs the program 'date' for the local time. Install it, or pass the key with --once"));
+        HostCalendar.missingZone(environment)
+                .filter(zone -> now.getOffset().equals(ZoneOffset.UTC))
+                .ifPresent(zone -> say.accept("WARNING: this host has no time zone " + LockWords.quoted(zone)
+                        + ", so --once-per uses UTC. Correct TZ, or install tzdata"));
+        return new OncePlan.Period(unit, now);
+    }
+}

@@ -1,0 +1,209 @@
+package io.claviger.cli.run;
+
+import io.claviger.AttemptsExhaustedException;
+import io.claviger.IndeterminateException;
+import io.claviger.Lease;
+import io.claviger.LeaseLostException;
+import io.claviger.MultiLease;
+import io.claviger.NotHoldingException;
+import io.claviger.RejectedException;
+import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.cli.process.Signals;
+import io.claviger.internal.Durations;
+import io.claviger.internal.ShellWords;
+import io.claviger.once.Attempt;
+import io.claviger.once.JobRun;
+import io.claviger.once.Once;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Records the attempt of a one-time job, and tells the user why it does not run or is not recorded. Not thread-safe. */
+final class RecordedAttempts implements Attempts {
+    /** After this time, the user is told that the success is not recorded yet. */
+    private static final Duration SILENT_WAIT = Duration.ofSeconds(2);
+
+    /** How long a write may still take after a signal or the loss of the lock. */
+    private static final Duration LAST_WAIT = Duration.ofSeconds(3);
+
+    private static final long LOOK_EVERY_MILLIS = 50;
+
+    private final OncePlan plan;
+    private final Holder holder;
+    private final Optional<String> url;
+    private final Consumer<String> say;
+    private @Nullable Attempt attempt;
+
+    /** @param url the value of {@code --url}, if it was on the command line */
+    RecordedAttempts(OncePlan plan, Holder holder, Optional<String> url, Consumer<String> say) {
+        this.plan = plan;
+        this.holder = holder;
+        this.url = url;
+        this.say = say;
+    }
+
+    @Override
+    public boolean begin(MultiLease leases, Holder.Check lasts) throws EndedException, InterruptedException {
+        Lease lease = leases.leases().get(0);
+        CompletableFuture<Once.Turn> turn = plan.of(holder.client()).begin(lease);
+        Optional<Throwable> failure = await(turn, lease);
+        if (failure.isPresent()) {
+            endUnlessPassing(failure.get());
+            return false;
+        }
+        if (!(turn.join() instanceof Attempt mine)) {
+            throw new EndedException(0);
+        }
+        attempt = mine;
+        if (lasts.isEnough(leases)) {
+            return true;
+        }
+        notStarted();
+        return false;
+    }
+
+    private void endUnlessPassing(Throwable failure) throws EndedException {
+        if (failure instanceof AttemptsExhaustedException exhausted) {
+            say.accept(exhausted(exhausted.run()));
+            throw new EndedException(ExitCodes.NO_ATTEMPT_LEFT);
+        }
+        Optional<Signals.Kind> signal = holder.pendingSignal();
+        if (signal.isPresent()) {
+            throw new EndedException(signal.get().status());
+        }
+        if (!isLoss(failure) && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
+            say.accept("the command was not started, because its attempt could not be recorded: " + reason(failure));
+            throw new EndedException(
+                    failure instanceof RejectedException ? ExitCodes.NOT_GRANTED : ExitCodes.NO_SERVER);
+        }
+    }
+
+    @Override
+    public void describe(Map<String, String> environment) {
+        environment.put("CLAVIGER_ATTEMPT", String.valueOf(attempt().number()));
+        environment.put("CLAVIGER_ONCE_KEY", plan.key());
+    }
+
+    @Override
+    public void notStarted() throws InterruptedException {
+        await(attempt().notStarted(), attempt().lease())
+                .ifPresent(failure -> say.accept("WARNING: the command was not started, but attempt "
+                        + attempt().number() + " may count: " + reason(failure)));
+    }
+
+    @Override
+    public int ended(int status, Optional<Signals.Kind> signal) throws InterruptedException {
+        if (status != 0) {
+            return failed(status);
+        }
+        if (signal.isPresent()) {
+            // Many programs end with 0 after they have cleaned up, although their work is not done.
+            say.accept("the command ended with status 0 after the signal " + signal.get() + ". Attempt "
+                    + attempt().number() + " counts as failed");
+            return failed(signal.get().status());
+        }
+        return succeeded();
+    }
+
+    private int failed(int status) throws InterruptedException {
+        await(attempt().exited(status), attempt().lease())
+                .ifPresent(failure -> say.accept("WARNING: the failure was not recorded: " + reason(failure)));
+        return status;
+    }
+
+    private int succeeded() throws InterruptedException {
+        CompletableFuture<Void> write = attempt().exited(0);
+        boolean slow = !isDoneWithin(write, SILENT_WAIT.toMillis());
+        if (slow) {
+            say.accept("the command has succeeded, but that is not recorded yet. Retrying for up to "
+                    + Durations.format(Attempt.RECORDING_TIME) + ". Check: claviger status");
+        }
+        Optional<Throwable> failure = await(write, attempt().lease());
+        if (failure.isEmpty()) {
+            if (slow) {
+                say.accept("the success is recorded");
+            }
+            return 0;
+        }
+        say.accept("the command has succeeded, but that could not be recorded, so " + job() + " may run again: "
+                + reason(failure.get()));
+        return ExitCodes.NOT_RECORDED;
+    }
+
+    /**
+     * Waits for a request, but only briefly after a signal or the loss of the lock.
+     *
+     * @return its failure, or a {@link TimeoutException} if it is still under way
+     */
+    private Optional<Throwable> await(CompletableFuture<?> request, Lease lease) throws InterruptedException {
+        while (holder.pendingSignal().isEmpty() && lease.isValid() && !isDoneWithin(request, LOOK_EVERY_MILLIS)) {
+            // A signal stays in the queue, for the holder.
+        }
+        try {
+            request.get(LAST_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            return Optional.empty();
+        } catch (ExecutionException failed) {
+            return Optional.of(Objects.requireNonNullElse(failed.getCause(), failed));
+        } catch (TimeoutException late) {
+            return Optional.of(new TimeoutException(holder.pendingSignal()
+                    .map(signal -> "the signal " + signal + " ended the wait")
+                    .orElse("the lock was lost")));
+        }
+    }
+
+    private static boolean isDoneWithin(CompletableFuture<?> request, long millis) throws InterruptedException {
+        try {
+            request.get(millis, TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException | TimeoutException e) {
+            return request.isDone();
+        }
+    }
+
+    private String exhausted(JobRun last) {
+        String how = last.state() != JobRun.State.FAILED
+                ? "lost its lock"
+                : last.exitStatus().isPresent()
+                        ? "failed with status " + last.exitStatus().getAsInt()
+                        : "failed";
+        return job() + " has no attempt left (--attempts " + plan.attempts() + "): attempt " + last.attempts() + " on "
+                + TerminalText.of(last.host()) + " " + how + ". To let it run again: " + forgetCommand();
+    }
+
+    private String forgetCommand() {
+        // The query can select the layout of a table, so only a password is left out.
+        String server = url.map(text -> text.replaceAll("(?i)(?<=[?&])[\\w-]*password=[^&]*&?", "")
+                        .replaceFirst("[?&]$", "")
+                        .replaceFirst("(://[^/?:@]*):[^/?]*@", "$1@"))
+                .map(text -> " --url " + ShellWords.word(text))
+                .orElse("");
+        String separator = plan.name().startsWith("-") || plan.key().startsWith("-") ? " -- " : " ";
+        return "claviger once forget" + server + separator + ShellWords.word(plan.name()) + " "
+                + ShellWords.word(plan.key());
+    }
+
+    private String job() {
+        return LockWords.quoted(plan.name()) + " with the key " + LockWords.quoted(plan.key());
+    }
+
+    private Attempt attempt() {
+        return Objects.requireNonNull(attempt);
+    }
+
+    private static boolean isLoss(Throwable failure) {
+        return failure instanceof NotHoldingException || failure instanceof LeaseLostException;
+    }
+
+    private static String reason(Throwable failure) {
+        return TerminalText.of(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+    }
+}

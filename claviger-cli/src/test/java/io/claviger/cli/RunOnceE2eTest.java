@@ -1,0 +1,75 @@
+package io.claviger.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.cli.process.ToolProcess;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests one-time jobs with the launcher of the distribution and a server. */
+@Tag("full")
+class RunOnceE2eTest {
+    private static final String CLAVIGER =
+            JobServer.HOME.resolve("bin/claviger").toString();
+
+    private final JobServer server;
+    private final List<Program> programs = new ArrayList<>();
+
+    RunOnceE2eTest() throws Exception {
+        JobServer.assumeLinuxWith("perl");
+        server = new JobServer();
+    }
+
+    @AfterEach
+    void close() {
+        programs.forEach(Program::close);
+        server.close();
+    }
+
+    private Program start(Map<String, String> environment, List<String> words) throws Exception {
+        Program program = Program.start(environment, words);
+        programs.add(program);
+        return program;
+    }
+
+    private Program host(Map<String, String> environment, String script, String... options) throws Exception {
+        List<String> words = server.wrapper("run", "job", options);
+        words.addAll(List.of("sh", "-c", script));
+        return start(environment, words);
+    }
+
+    private Program.Result claviger(String... words) throws Exception {
+        List<String> all = new ArrayList<>(List.of(CLAVIGER, "--url", server.url()));
+        all.addAll(List.of(words));
+        return start(Map.of(), all).await();
+    }
+
+    @Test
+    void O2_aWaitingHostTakesOverFromAKilledOne_andTheThirdStaysSilent() throws Exception {
+        String script = "echo attempt $CLAVIGER_ATTEMPT; [ $CLAVIGER_ATTEMPT -gt 1 ] || exec sleep 600";
+        String[] options = {"--once", "v1", "--session-ttl", "0"};
+        Program first = host(Map.of(), script, options).awaitOut("attempt 1");
+        Program second = host(Map.of(), script, options);
+        ToolProcess.until("the second host waits", () -> server.waiters("job") == 1);
+        Program third = host(Map.of(), script, options);
+        ToolProcess.until("the third host waits", () -> server.waiters("job") == 2);
+        first.send("KILL");
+        assertThat(second.await()).isEqualTo(new Program.Result(0, "attempt 2\n", ""));
+        assertThat(third.await()).isEqualTo(new Program.Result(0, "", ""));
+    }
+
+    @Test
+    void O4_aJobThatHasLostItsLockIsNoSuccess_andPassesNoOptionOn() throws Exception {
+        String script = "trap 'exit 0' TERM; echo \"[$CLAVIGER_ONCE$CLAVIGER_ATTEMPTS]\"; sleep 600 & wait";
+        Program host = host(Map.of("CLAVIGER_ONCE", "v1", "CLAVIGER_ATTEMPTS", "2"), script)
+                .awaitOut("]");
+        assertThat(claviger("unlock", "job", "--all").status()).isZero();
+        assertThat(host.await().status()).isEqualTo(122);
+        assertThat(host.await().out()).isEqualTo("[]\n");
+        assertThat(claviger("once", "ls").out()).containsPattern("job +v1 +abandoned");
+    }
+}
