@@ -1,3 +1,4 @@
 -- Without keys, so that only the locks prevent a second charge or page.
 CREATE TABLE charge (order_id BIGINT, instance VARCHAR(20));
 CREATE TABLE page (number INT, instance VARCHAR(20));
+CREATE TABLE mail (receipt VARCHAR(36), address VARCHAR(200));

@@ -1,10 +1,10 @@
 package io.claviger.spring;
 
-import io.claviger.DistributedLock;
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import kotlin.Unit;
 import kotlin.coroutines.AbstractCoroutineContextElement;
 import kotlin.coroutines.Continuation;
@@ -19,6 +19,8 @@ import kotlinx.coroutines.reactive.ReactiveFlowKt;
 import kotlinx.coroutines.reactor.ReactorFlowKt;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
+import reactor.core.publisher.Flux;
+import reactor.util.context.ContextView;
 
 /**
  * Locks Kotlin's suspend functions and flows as publishers. Used only if kotlinx-coroutines-reactor is on the class
@@ -27,8 +29,8 @@ import org.springframework.aop.ProxyMethodInvocation;
 final class KotlinLock {
     private KotlinLock() {}
 
-    static Object suspending(LockedMethod method, DistributedLock lock, ProxyMethodInvocation call) {
-        return ReactiveLock.mono(method, lock, work -> {
+    static Object suspending(LockRequest request, ProxyMethodInvocation call) {
+        return ReactiveLock.mono(request, work -> {
             @Nullable Object[] arguments = call.getArguments().clone();
             int last = arguments.length - 1;
             Continuation<?> caller = (Continuation<?>) Objects.requireNonNull(arguments[last]);
@@ -38,10 +40,20 @@ final class KotlinLock {
     }
 
     @SuppressWarnings("unchecked") // The elements are only passed on.
-    static Object flow(LockedMethod method, DistributedLock lock, ProxyMethodInvocation call) {
-        return ReactiveFlowKt.asFlow(ReactiveLock.flux(method, lock, work -> {
+    static Object flow(LockRequest request, ProxyMethodInvocation call) {
+        return ReactiveFlowKt.asFlow(ReactiveLock.flux(request, work -> {
             Object flow = Objects.requireNonNull(call.invocableClone().proceed(), "the method has returned no flow");
             return ReactorFlowKt.asFlux((Flow<Object>) flow, new Coroutines(work));
+        }));
+    }
+
+    /** Returns a flow that shows the context of each subscriber to an action, and then runs as a part of its work. */
+    @SuppressWarnings("unchecked") // The elements are only passed on.
+    static Object afterSubscription(Object flow, Consumer<ContextView> action) {
+        return ReactiveFlowKt.asFlow(Flux.deferContextual(context -> {
+            action.accept(context);
+            return ReactorFlowKt.asFlux(
+                    (Flow<Object>) flow, new Coroutines(ReactiveWork.of(context).orElseGet(ReactiveWork::new)));
         }));
     }
 

@@ -38,7 +38,7 @@ import org.springframework.expression.spel.support.ReflectivePropertyAccessor;
 import org.springframework.expression.spel.support.StandardTypeConverter;
 import org.springframework.util.ClassUtils;
 
-/** The name of the lock of a method: a text with SpEL expressions in braces. */
+/** The name of the lock of a method, or the key of its job: a text with SpEL expressions in braces. */
 final class LockName {
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final TemplateParserContext BRACES = new TemplateParserContext("{", "}");
@@ -49,6 +49,7 @@ final class LockName {
     private static final Pattern REFERENCE =
             Pattern.compile("#\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*|(?<!\\w)@(\\w+)(?=\\.\\w)");
 
+    private final String subject;
     private final Method method;
     private final BeanFactory beans;
     private final List<Expression> parts;
@@ -56,10 +57,12 @@ final class LockName {
     /**
      * Reads a name and checks what can be checked without arguments.
      *
+     * @param subject the thing that has the name, for messages: {@code lock} or {@code key}
      * @throws IllegalArgumentException if an expression cannot be read, uses an unknown parameter or bean, or lacks its
      *     braces
      */
-    LockName(String template, Method method, BeanFactory beans) {
+    LockName(String template, String subject, Method method, BeanFactory beans) {
+        this.subject = subject;
         this.method = method;
         this.beans = beans;
         if (template.isEmpty()) {
@@ -101,8 +104,8 @@ final class LockName {
             String reference = found.group();
             boolean beginsWord = found.start() == 0 || !Character.isLetterOrDigit(text.charAt(found.start() - 1));
             if (found.group(1) != null ? beans.containsBean(found.group(1)) : mayBeVariable(reference, beginsWord)) {
-                throw new IllegalArgumentException(reference + " is outside of braces, so all calls would share one"
-                        + " lock. Put the expression in braces, as in order/{#id}. For the text itself, write {'"
+                throw new IllegalArgumentException(reference + " is outside of braces, so all calls would share one "
+                        + subject + ". Put the expression in braces, as in order/{#id}. For the text itself, write {'"
                         + reference + "'}");
             }
         }

@@ -1,7 +1,9 @@
 package io.claviger.spring;
 
+import io.claviger.AttemptsExhaustedException;
 import io.claviger.LeaseLostException;
 import io.claviger.LockOptions;
+import io.claviger.once.Once;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -13,7 +15,7 @@ import java.lang.annotation.Target;
  *
  * <pre>{@code
  * @Scheduled(cron = "0 0 3 * * *")
- * @Locked(value = "clean-up", skip = true, atLeast = "10m")
+ * @Locked(value = "clean-up", oncePer = "day")
  * public void run() {
  *     database.sql("DELETE FROM page").update();
  * }
@@ -66,10 +68,38 @@ public @interface Locked {
     String lease() default "";
 
     /**
-     * The minimum time from the grant until another call can get the lock; see {@link LockOptions#atLeast}. Use it for
-     * a scheduled job that must run once, although all instances start it.
+     * The minimum time from the grant until another call can get the lock; see {@link LockOptions#atLeast}. With
+     * {@link #skip}, it lets only one instance start a frequent job. For other jobs, see {@link #oncePer}.
      */
     String atLeast() default "";
+
+    /**
+     * The key of a job that succeeds once, such as <code>{#invoice.id}</code>. It has the syntax of {@link #value}.
+     *
+     * <p>A call gets the lock, and runs the method unless the job has succeeded with this name and key. The success is
+     * recorded when the work has ended and its transaction has committed, before the release. An exception, a rollback,
+     * cancelled work and a lost lock are failures; the next call then makes another {@linkplain #attempts attempt}.
+     *
+     * <p>A call after the success returns the {@code String} that the method had returned, or else an empty result. So
+     * the method must return {@code void}, a {@code String}, an {@code Optional}, a {@code CompletableFuture} of one of
+     * these, a {@code Mono}, a {@code Flux} or a {@code Flow}. A suspend function must have a nullable result or none.
+     *
+     * @see Once
+     */
+    String once() default JobSettings.UNSET;
+
+    /**
+     * The period in which a job succeeds once: {@code hour}, {@code day}, {@code week} or {@code month}. It works like
+     * {@link #once}, with the period of the call as its key. The time zone is that of {@code @Scheduled}, or else that
+     * of the host.
+     */
+    String oncePer() default JobSettings.UNSET;
+
+    /**
+     * The number of attempts of all instances together, for {@link #once} and {@link #oncePer}. A call makes one at
+     * most. If they are used up, the caller gets an {@link AttemptsExhaustedException}.
+     */
+    int attempts() default Once.DEFAULT_ATTEMPTS;
 
     /** The calls that can hold a lock at the same time. */
     enum Mode {

@@ -7,6 +7,7 @@ import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -22,11 +23,13 @@ final class LockedFuture {
     /**
      * Takes over a share of a lease, and gives it up when the work is complete.
      *
+     * @param job the attempt that ends with the work
      * @param type the return type of the method
      * @return the future for the caller, which completes after that. It is the work itself if no other future has
      *     the return type
      */
-    static CompletionStage<?> follow(CompletionStage<?> work, SharedLease shared, Class<?> type) {
+    static CompletionStage<?> follow(
+            CompletionStage<?> work, SharedLease shared, Optional<JobCall> job, Class<?> type) {
         CompletableFuture<Object> result = newFuture(work, type);
         boolean fits = type.isInstance(result);
         Lease lease = shared.lease();
@@ -41,12 +44,18 @@ final class LockedFuture {
         work.whenComplete((value, failure) -> {
             stopListening.run();
             Throwable reported = lossOr(lease, failure);
-            Callbacks.runHere(shared::close);
-            if (reported == null) {
-                result.complete(value);
-            } else {
-                result.completeExceptionally(reported);
-            }
+            job.map(attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
+                    .orElseGet(() -> CompletableFuture.completedFuture(null))
+                    .whenComplete((recorded, unrecorded) -> {
+                        Callbacks.runHere(shared::close);
+                        if (reported != null) {
+                            result.completeExceptionally(reported);
+                        } else if (unrecorded != null) {
+                            result.completeExceptionally(Callbacks.cause(unrecorded));
+                        } else {
+                            result.complete(value);
+                        }
+                    });
         });
         return fits ? result : work;
     }

@@ -3,10 +3,12 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -32,20 +34,17 @@ final class LockedInterceptor implements MethodInterceptor {
 
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
-        LockedMethod method = methods.apply(call);
-        DistributedLock lock = method.lock(client.get(), call.getArguments());
+        LockRequest request = methods.apply(call).call(client.get(), call.getArguments());
         ProxyMethodInvocation repeatable = (ProxyMethodInvocation) call;
         // A call can proceed only once, so each subscription needs a copy.
-        return switch (method.kind()) {
-            case DIRECT -> direct(method, lock, call);
+        return switch (request.method().kind()) {
+            case DIRECT -> direct(request, repeatable);
             case MONO ->
-                ReactiveLock.mono(
-                        method, lock, work -> repeatable.invocableClone().proceed());
+                ReactiveLock.mono(request, work -> repeatable.invocableClone().proceed());
             case FLUX ->
-                ReactiveLock.flux(
-                        method, lock, work -> repeatable.invocableClone().proceed());
-            case SUSPENDING -> KotlinLock.suspending(method, lock, repeatable);
-            case FLOW -> KotlinLock.flow(method, lock, repeatable);
+                ReactiveLock.flux(request, work -> repeatable.invocableClone().proceed());
+            case SUSPENDING -> KotlinLock.suspending(request, repeatable);
+            case FLOW -> KotlinLock.flow(request, repeatable);
         };
     }
 
@@ -53,25 +52,33 @@ final class LockedInterceptor implements MethodInterceptor {
         return ClassUtils.isPresent(type, LockedInterceptor.class.getClassLoader());
     }
 
-    private static @Nullable Object direct(LockedMethod method, DistributedLock lock, MethodInvocation call)
-            throws Exception {
+    private static @Nullable Object direct(LockRequest request, ProxyMethodInvocation call) throws Exception {
+        LockedMethod method = request.method();
+        DistributedLock lock = request.lock();
+        Optional<JobCall> job = request.newJob();
         Optional<SharedLease> ofThread = ThreadLocks.share(lock.name(), method.mode(), method::isCoveredBy);
         Optional<SharedLease> held =
                 ofThread.or(() -> acquire(lock, method.maxWait()).map(lease -> new SharedLease(lease, method.mode())));
         if (held.isEmpty()) {
-            return method.notGranted(lock.name());
+            Object skipped = method.notGranted(lock.name());
+            return job.isPresent() ? job.get().earlierResult() : skipped;
         }
         SharedLease shared = held.get();
+        if (job.isPresent() && !begin(job.get(), shared, ofThread.isPresent())) {
+            return job.get().earlierResult();
+        }
         CompletableFuture<Void> transaction = HAS_TRANSACTIONS
                 ? shared.keepFor(LockedTransaction::whenEnded)
                 : CompletableFuture.completedFuture(null);
         Runnable forget = ThreadLocks.add(shared, false);
         Runnable leave = shared::close;
         try {
-            Object result = ofThread.isPresent() ? run(call, shared) : runInterruptibly(call, shared);
+            Callable<@Nullable Object> work =
+                    () -> ofThread.isPresent() ? run(call, shared, job) : runInterruptibly(call, shared, job);
+            Object result = job.isPresent() ? attempt(job.get(), call, work) : work.call();
             // A generic method can return a publisher, whose work begins only with a subscription.
             Optional<Object> publisher = HAS_REACTOR && transaction.isDone() && shared.isAlone()
-                    ? ReactiveLock.ofResult(method, lock, result)
+                    ? ReactiveLock.ofResult(request, result)
                     : Optional.empty();
             if (publisher.isPresent()) {
                 leave = shared::closeUnused;
@@ -87,6 +94,38 @@ final class LockedInterceptor implements MethodInterceptor {
         }
     }
 
+    /** Returns whether the method must run. If not, or if this throws, the caller's share is given up. */
+    private static boolean begin(JobCall job, SharedLease shared, boolean isNested) {
+        try {
+            Callbacks.join(job.begin(shared));
+            return job.isAttempt();
+        } finally {
+            if (!job.isAttempt()) {
+                Runnable leave = isNested ? shared::close : shared::closeUnused;
+                leave.run();
+            }
+        }
+    }
+
+    /** Runs the work of an attempt, and reports its end. A future reports its own. */
+    private static @Nullable Object attempt(JobCall job, ProxyMethodInvocation call, Callable<@Nullable Object> work)
+            throws Exception {
+        Object result;
+        try {
+            if (HAS_TRANSACTIONS) {
+                JobTransactions.prepare(job, call);
+            }
+            result = work.call();
+        } catch (Exception | Error failure) {
+            Callbacks.join(job.failed());
+            throw failure;
+        }
+        if (!(result instanceof CompletionStage)) {
+            Callbacks.join(job.succeeded(result));
+        }
+        return result;
+    }
+
     private static Optional<Lease> acquire(DistributedLock lock, Optional<Duration> maxWait) {
         try {
             return maxWait.isPresent() ? lock.acquire(maxWait.get()) : Optional.of(lock.acquire());
@@ -97,15 +136,17 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
-    private static @Nullable Object runInterruptibly(MethodInvocation call, SharedLease shared) throws Exception {
-        return LockedRun.call(shared.lease(), held -> run(call, shared));
+    private static @Nullable Object runInterruptibly(MethodInvocation call, SharedLease shared, Optional<JobCall> job)
+            throws Exception {
+        return LockedRun.call(shared.lease(), held -> run(call, shared, job));
     }
 
     /** Runs the method. If it returns a future, that gets a share of the lease. */
-    private static @Nullable Object run(MethodInvocation call, SharedLease shared) throws Exception {
+    private static @Nullable Object run(MethodInvocation call, SharedLease shared, Optional<JobCall> job)
+            throws Exception {
         Object result = proceed(call);
         return result instanceof CompletionStage<?> work && shared.share()
-                ? LockedFuture.follow(work, shared, call.getMethod().getReturnType())
+                ? LockedFuture.follow(work, shared, job, call.getMethod().getReturnType())
                 : result;
     }
 

@@ -30,6 +30,7 @@ final class LockedMethod {
     private final LockName name;
     private final LockOptions options;
     private final Optional<Duration> maxWait;
+    private final Optional<JobSettings> job;
 
     /**
      * Reads the settings of a method.
@@ -46,10 +47,11 @@ final class LockedMethod {
         checkMethod();
         try {
             checkPermits();
-            this.name = new LockName(placeholders.apply(settings.value()), method, beans);
+            this.name = new LockName(placeholders.apply(settings.value()), "lock", method, beans);
             this.options = options();
             Optional<Duration> limit = duration(settings.maxWait());
             this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
+            this.job = JobSettings.of(method, settings, placeholders, beans);
         } catch (IllegalArgumentException wrong) {
             throw new SettingException(place() + ": " + wrong.getMessage(), "Correct the annotation.");
         }
@@ -113,7 +115,7 @@ final class LockedMethod {
         }
     }
 
-    private static boolean isAsynchronous(Class<?> result) {
+    static boolean isAsynchronous(Class<?> result) {
         return ReactiveAdapterRegistry.getSharedInstance().getAdapter(result) != null;
     }
 
@@ -163,14 +165,19 @@ final class LockedMethod {
         return maxWait;
     }
 
+    boolean isJob() {
+        return job.isPresent();
+    }
+
     /**
-     * Returns the lock for a call.
+     * Returns the lock and the job for a call.
      *
-     * @throws IllegalArgumentException if an expression fails, or if the name is not allowed
+     * @throws IllegalArgumentException if an expression fails, or if the name or the key is not allowed
      */
-    DistributedLock lock(LockClient client, @Nullable Object[] arguments) {
+    LockRequest call(LockClient client, @Nullable Object[] arguments) {
         try {
-            return lock(client, name.of(arguments));
+            DistributedLock lock = lock(client, name.of(arguments));
+            return new LockRequest(this, lock, job.map(once -> once.calls(client, lock.name(), arguments)));
         } catch (IllegalArgumentException failed) {
             throw new IllegalArgumentException(place() + ": " + failed.getMessage(), failed);
         }

@@ -4,9 +4,13 @@ import io.claviger.LockClient;
 import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.autoproxy.AbstractBeanFactoryAwareAdvisingPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -25,15 +29,31 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     /** The field of the superclass is private in Spring 6. */
     private final ConfigurableBeanFactory beans;
 
+    /** Finds the transaction in which a one-time job runs. It comes after all other advisors. */
+    private final Optional<Advisor> innermost;
+
     LockedPostProcessor(ObjectProvider<LockClient> client, ConfigurableBeanFactory beans) {
         this.beans = beans;
         this.advisor = new DefaultPointcutAdvisor(
-                new LockedMethods(), new LockedInterceptor(this::methodOf, client::getObject));
+                new LockedMethods(method -> true), new LockedInterceptor(this::methodOf, client::getObject));
+        this.innermost = LockedInterceptor.HAS_TRANSACTIONS
+                ? Optional.of(new DefaultPointcutAdvisor(
+                        new LockedMethods(LockedMethod::isJob), new JobTransactions(this::methodOf)))
+                : Optional.empty();
         // The lock comes before the transaction, so it is released after the commit.
         setBeforeExistingAdvisors(true);
         // @Async must come before the lock. Its post-processor is the last one, and also adds itself at the front.
         setOrder(Ordered.LOWEST_PRECEDENCE - 1);
         setProxyTargetClass(true);
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        Object processed = super.postProcessAfterInitialization(bean, name);
+        if (processed instanceof Advised proxy && proxy.indexOf(Objects.requireNonNull(advisor)) >= 0) {
+            innermost.ifPresent(proxy::addAdvisor);
+        }
+        return processed;
     }
 
     @Override
@@ -71,9 +91,16 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     }
 
     private final class LockedMethods extends StaticMethodMatcherPointcut {
+        private final Predicate<LockedMethod> wanted;
+
+        LockedMethods(Predicate<LockedMethod> wanted) {
+            this.wanted = wanted;
+        }
+
         @Override
         public boolean matches(Method method, Class<?> type) {
-            return find(method, type) != null;
+            LockedMethod locked = find(method, type);
+            return locked != null && wanted.test(locked);
         }
     }
 }

@@ -17,11 +17,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class LockedTransaction {
     private LockedTransaction() {}
 
+    /** Returns whether this thread has a transaction that will report its end. */
+    static boolean isOpen() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionSynchronizationManager.isSynchronizationActive();
+    }
+
     /** Returns a future that completes after the transaction of this thread has ended, or now if there is none. */
     static CompletableFuture<Void> whenEnded() {
         CompletableFuture<Void> end = new CompletableFuture<>();
-        if (TransactionSynchronizationManager.isActualTransactionActive()
-                && TransactionSynchronizationManager.isSynchronizationActive()) {
+        if (isOpen()) {
             TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                 @Override
                 public void afterCompletion(int status) {

@@ -5,6 +5,7 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,41 +40,55 @@ final class ReactiveLock {
 
     private final LockedMethod method;
     private final DistributedLock lock;
+    private final Optional<JobCall> job;
     private final Body body;
     private final ReactiveWork work = new ReactiveWork();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private volatile boolean begun;
+    private volatile boolean completed;
+    private volatile @Nullable Object lastValue;
+    private volatile @Nullable Throwable unrecorded;
     private volatile @Nullable Subscription subscription;
 
-    private ReactiveLock(LockedMethod method, DistributedLock lock, Body body) {
-        this.method = method;
-        this.lock = lock;
+    private ReactiveLock(LockRequest request, Body body) {
+        this.method = request.method();
+        this.lock = request.lock();
+        this.job = request.newJob();
         this.body = body;
     }
 
     /** Returns a publisher that acquires the lock for each subscription, and then calls the method. */
-    static Flux<Object> flux(LockedMethod method, DistributedLock lock, Body body) {
-        return Flux.deferContextual(caller -> Flux.usingWhen(
-                Mono.fromSupplier(() -> new ReactiveLock(method, lock, body)),
-                call -> call.start(caller),
-                ReactiveLock::finish,
-                (call, failure) -> call.finish(),
-                call -> Mono.fromRunnable(call.work::cancel)));
+    static Flux<Object> flux(LockRequest request, Body body) {
+        return Flux.deferContextual(caller -> new ReactiveLock(request, body).subscription(caller));
+    }
+
+    private Flux<Object> subscription(ContextView caller) {
+        Flux<Object> locked = Flux.usingWhen(
+                Mono.fromSupplier(() -> this),
+                call -> start(caller),
+                call -> finish(true),
+                (call, failure) -> finish(false),
+                call -> Mono.fromRunnable(work::cancel));
+        // An error of finish would reach the caller inside of another exception.
+        return job.isEmpty()
+                ? locked
+                : locked.concatWith(
+                        Mono.defer(() -> Mono.justOrEmpty(unrecorded).flatMap(Mono::error)));
     }
 
     /** Like {@link #flux}. The value arrives after the release. */
-    static Mono<Object> mono(LockedMethod method, DistributedLock lock, Body body) {
-        return flux(method, lock, body).singleOrEmpty();
+    static Mono<Object> mono(LockRequest request, Body body) {
+        return flux(request, body).singleOrEmpty();
     }
 
     /** Returns a locked publisher in place of a {@code Mono} or a {@code Flux}, and empty for any other result. */
-    static Optional<Object> ofResult(LockedMethod method, DistributedLock lock, @Nullable Object result) {
+    static Optional<Object> ofResult(LockRequest request, @Nullable Object result) {
         if (!(result instanceof Mono || result instanceof Flux)) {
             return Optional.empty();
         }
         WorkTracking.install();
         Body body = work -> result;
-        return Optional.of(result instanceof Mono ? mono(method, lock, body) : flux(method, lock, body));
+        return Optional.of(result instanceof Mono ? mono(request, body) : flux(request, body));
     }
 
     private Flux<Object> start(ContextView caller) {
@@ -89,8 +104,17 @@ final class ReactiveLock {
         CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
         predecessor().thenRun(() -> take(turns, granted));
         return Mono.fromFuture(granted, true)
-                .flatMapMany(turn -> turn.map(shared -> whileHeld(shared, transaction))
+                .flatMapMany(turn -> turn.map(shared -> granted(shared, transaction))
                         .orElseGet(() -> Flux.from(Mono.fromRunnable(() -> method.notGranted(lock.name())))));
+    }
+
+    private Flux<Object> granted(SharedLease shared, Consumer<SharedLease> transaction) {
+        if (job.isEmpty()) {
+            return whileHeld(shared, transaction);
+        }
+        return job.get().isAttempt()
+                ? whileHeld(shared, transaction).doOnNext(value -> lastValue = value)
+                : Flux.from(Mono.justOrEmpty(job.get().earlierResult()));
     }
 
     /** After {@code take(1)}, the next call of a chain must not find the lock taken by the previous one. */
@@ -103,19 +127,46 @@ final class ReactiveLock {
 
     private void take(LeaseTurns turns, CompletableFuture<Optional<SharedLease>> granted) {
         CompletableFuture<Optional<SharedLease>> turn = turns.take(method, lock);
+        CompletableFuture<Optional<SharedLease>> ready = turn.thenCompose(this::beginJob);
         work.whenEnded().thenRun(() -> {
             turn.cancel(true);
-            turn.exceptionally(notGranted -> Optional.empty())
+            ready.exceptionally(notReady -> Optional.empty())
+                    .thenCompose(held -> endJob())
+                    .thenCompose(recorded -> turn)
+                    .exceptionally(notGranted -> Optional.empty())
                     .thenCompose(held -> held.map(shared -> giveUp(shared, turns))
                             .orElseGet(() -> CompletableFuture.completedFuture(null)))
                     .whenComplete((done, failure) -> released.complete(null));
         });
-        turn.whenComplete((held, failure) -> {
+        ready.whenComplete((held, failure) -> {
             if (failure == null) {
                 granted.complete(held);
             } else if (!work.isCancelled()) {
-                granted.completeExceptionally(failure);
+                granted.completeExceptionally(Callbacks.cause(failure));
             }
+        });
+    }
+
+    private CompletableFuture<Optional<SharedLease>> beginJob(Optional<SharedLease> held) {
+        return job.isPresent() && held.isPresent()
+                ? job.get().begin(held.get()).thenApply(recorded -> held)
+                : CompletableFuture.completedFuture(held);
+    }
+
+    /** Reports the end of the work to the job. The future never fails. */
+    private CompletableFuture<Void> endJob() {
+        if (job.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (!begun) {
+            return job.get().notStarted();
+        }
+        if (!completed || work.isCancelled()) {
+            return job.get().failed();
+        }
+        return job.get().succeeded(lastValue).exceptionally(failure -> {
+            unrecorded = Callbacks.cause(failure);
+            return null;
         });
     }
 
@@ -128,7 +179,8 @@ final class ReactiveLock {
     }
 
     /** Delays the last signal until the release. After a loss, the work may still run, and the error cannot wait. */
-    private Mono<Void> finish() {
+    private Mono<Void> finish(boolean isComplete) {
+        completed = isComplete;
         return work.finish() ? Mono.create(sink -> released.thenRun(sink::success)) : Mono.empty();
     }
 
@@ -143,9 +195,11 @@ final class ReactiveLock {
                 Context context = caller.currentContext()
                         .put(ReactiveWork.class, work)
                         .put(Lease.class, lease)
-                        .put(new Turns(lock.name()), inner);
+                        .put(new Turns(lock.name()), inner)
+                        .putAllMap(job.map(call -> Map.of(JobCall.class, call)).orElse(Map.of()));
                 WorkTracking.run(
-                        context, () -> call(shared, transaction).subscribe(new Outer(caller, context, shared)));
+                        context,
+                        () -> call(context, shared, transaction).subscribe(new Outer(caller, context, shared)));
             }
         };
         // A value, because takeUntilOther passes an error on without cancelling its source.
@@ -159,7 +213,7 @@ final class ReactiveLock {
         return called.takeUntilOther(loss).doOnComplete(() -> LockedRun.throwIfLost(lease));
     }
 
-    private Flux<Object> call(SharedLease shared, Consumer<SharedLease> transaction) {
+    private Flux<Object> call(ContextView context, SharedLease shared, Consumer<SharedLease> transaction) {
         if (work.isCancelled()) {
             return Flux.empty();
         }
@@ -167,6 +221,9 @@ final class ReactiveLock {
             shared.lease().checkpoint();
             begun = true;
             transaction.accept(shared);
+            if (job.isPresent() && LockedInterceptor.HAS_TRANSACTIONS) {
+                ReactiveTransactions.joinJob(context);
+            }
             Object result = Objects.requireNonNull(body.call(work), "the method has returned no publisher");
             return Flux.from((Publisher<?>) result);
         } catch (Throwable failed) {

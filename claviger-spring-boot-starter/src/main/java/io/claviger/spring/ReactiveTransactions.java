@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
@@ -40,6 +41,37 @@ final class ReactiveTransactions {
                 .flatMap(context -> ReactiveWork.of(context)
                         .filter(work -> !work.isCancelled())
                         .map(work -> () -> register(context, new OfWork(work, context.get(Lease.class)))));
+    }
+
+    /** Returns a {@code Mono} or a {@code Flux} whose subscriptions begin with {@link #joinJob}. */
+    static Object joiningJob(Object publisher) {
+        return publisher instanceof Mono<?> mono
+                ? Mono.deferContextual(context -> {
+                    joinJob(context);
+                    return mono;
+                })
+                : Flux.deferContextual(context -> {
+                    joinJob(context);
+                    return (Flux<?>) publisher;
+                });
+    }
+
+    /** Makes the success of a subscriber's one-time job depend on its transaction, if it has one. */
+    static void joinJob(ContextView subscriber) {
+        subscriber.<JobCall>getOrEmpty(JobCall.class).ifPresent(job -> report(subscriber, job.join()));
+    }
+
+    private static void report(ContextView subscriber, JobCall.Transaction transaction) {
+        boolean isOpen = register(subscriber, new TransactionSynchronization() {
+            @Override
+            public Mono<Void> afterCompletion(int status) {
+                return Mono.create(
+                        sink -> transaction.ended(status == STATUS_COMMITTED).thenRun(sink::success));
+            }
+        });
+        if (!isOpen) {
+            transaction.ended(true);
+        }
     }
 
     private static boolean register(ContextView subscriber, TransactionSynchronization callbacks) {

@@ -2,6 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.Lease;
 import io.claviger.LossReason;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +22,7 @@ final class SharedLease {
     private final Locked.Mode mode;
     private final AtomicInteger shares = new AtomicInteger(1);
     private final Set<Consumer<LossReason>> listeners = ConcurrentHashMap.newKeySet();
+    private final Map<String, JobCall> jobs = new ConcurrentHashMap<>();
     private final AtomicBoolean listening = new AtomicBoolean();
     private volatile @Nullable LossReason loss;
     private volatile CompletableFuture<Void> transaction = CompletableFuture.completedFuture(null);
@@ -33,6 +35,11 @@ final class SharedLease {
 
     Lease lease() {
         return lease;
+    }
+
+    /** Returns the attempts under this lease whose end is not recorded yet, by their keys. Each adds and removes itself. */
+    Map<String, JobCall> jobs() {
+        return jobs;
     }
 
     /**

@@ -91,7 +91,7 @@ class LockNameTest {
     }
 
     private static LockName template(String text, Method method) {
-        return new LockName(text, method, new StaticListableBeanFactory(Map.of("tenant", "acme")));
+        return new LockName(text, "lock", method, new StaticListableBeanFactory(Map.of("tenant", "acme")));
     }
 
     private static String name(String template, Object id) {

@@ -5,7 +5,7 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Deletes the report every night. All instances start this job, and one of them does it. */
+/** Deletes the report every night. All instances start this job, and it succeeds in one of them. */
 @Component
 public class CleanUp {
     private final JdbcClient database;
@@ -15,7 +15,7 @@ public class CleanUp {
     }
 
     @Scheduled(cron = "0 0 3 * * *")
-    @Locked(value = "clean-up", skip = true, atLeast = "10m")
+    @Locked(value = "clean-up", oncePer = "day")
     public void run() {
         database.sql("DELETE FROM page").update();
     }

@@ -7,6 +7,9 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LossReason;
 import io.claviger.test.TestLocks;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -17,7 +20,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.transaction.support.TransactionTemplate;
 
-@SpringBootTest(classes = {Orders.class, CleanUp.class, OrdersTest.Locks.class})
+@SpringBootTest(
+        classes = {Orders.class, CleanUp.class, Invoices.class, OrdersTest.Locks.class, OrdersTest.Calendar.class})
 class OrdersTest {
     @RegisterExtension
     static final TestLocks LOCKS = new TestLocks();
@@ -31,11 +35,23 @@ class OrdersTest {
         }
     }
 
+    /** Keeps the test away from midnight. */
+    @TestConfiguration
+    static class Calendar {
+        @Bean
+        Clock clock() {
+            return Clock.fixed(Instant.parse("2026-03-29T12:00:00Z"), ZoneOffset.UTC);
+        }
+    }
+
     @Autowired
     private Orders orders;
 
     @Autowired
     private CleanUp cleanUp;
+
+    @Autowired
+    private Invoices invoices;
 
     @Autowired
     private TransactionTemplate transaction;
@@ -61,13 +77,23 @@ class OrdersTest {
     }
 
     @Test
-    void theCleanUpRunsOnceInTenMinutes() {
+    void theCleanUpRunsOnceADay() {
         database.sql("INSERT INTO page VALUES (1, 'a')").update();
         cleanUp.run();
         database.sql("INSERT INTO page VALUES (2, 'a')").update();
         cleanUp.run();
         assertThat(database.sql("SELECT number FROM page").query(Integer.class).list())
                 .containsExactly(2);
+    }
+
+    @Test
+    void anInvoiceIsSentOnceAndKeepsItsReceipt() {
+        Invoices.Invoice invoice = new Invoices.Invoice(7, "ann@example.com");
+        assertThat(invoices.send(invoice)).isEqualTo(invoices.send(invoice));
+        assertThat(database.sql("SELECT count(*) FROM mail")
+                        .query(Integer.class)
+                        .single())
+                .isEqualTo(1);
     }
 
     private int charges() {

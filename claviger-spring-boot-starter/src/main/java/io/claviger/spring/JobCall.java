@@ -1,0 +1,211 @@
+package io.claviger.spring;
+
+import io.claviger.kv.Value;
+import io.claviger.once.Attempt;
+import io.claviger.once.Once;
+import io.claviger.spi.Callbacks;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of a one-time method, or one subscription to its result. Thread-safe.
+ *
+ * <p>An attempt succeeds when its work has succeeded and its transaction has committed, in either order. It has a share
+ * of the lease until its end is recorded.
+ */
+final class JobCall {
+    private static final Log LOG = LogFactory.getLog(Locked.class);
+
+    /** Receives the end of the transaction of a call. */
+    interface Transaction {
+        /** Returns a future that completes when all that waited for this end is recorded. It never fails. */
+        CompletableFuture<Void> ended(boolean committed);
+    }
+
+    private record Running(Attempt attempt, SharedLease shared) {}
+
+    private enum Work {
+        OPEN,
+        SUCCEEDED,
+        FAILED
+    }
+
+    private final Once job;
+    private final JobResult result;
+
+    /** Completes when the record has its last state, and the share is given up. It never fails. */
+    private final CompletableFuture<Void> settled = new CompletableFuture<>();
+
+    private volatile @Nullable Running running;
+    private volatile Optional<Value> kept = Optional.empty();
+
+    /** Guarded by this, like the field below. */
+    private Work work = Work.OPEN;
+
+    private CompletableFuture<Boolean> commit = CompletableFuture.completedFuture(true);
+
+    /** Creates a call of a job whose key is fixed. */
+    JobCall(Once job, JobResult result) {
+        this.job = job;
+        this.result = result;
+    }
+
+    /**
+     * Records an attempt, unless the job has succeeded. The caller keeps its share until the future is done. The future
+     * fails like that of {@link Once#begin}, or with an {@link IllegalStateException} if the job calls itself.
+     */
+    CompletableFuture<Void> begin(SharedLease shared) {
+        JobCall earlier = shared.jobs().putIfAbsent(job.key(), this);
+        if (earlier != null) {
+            return earlier.beginNext(this, shared);
+        }
+        return CompletableFuture.completedFuture(shared.lease())
+                .thenCompose(job::begin)
+                .thenAccept(turn -> {
+                    if (turn instanceof Attempt attempt) {
+                        shared.share();
+                        running = new Running(attempt, shared);
+                    } else {
+                        kept = ((Once.Done) turn).run().result();
+                    }
+                })
+                .whenComplete((begun, failure) -> {
+                    if (running == null) {
+                        shared.jobs().remove(job.key());
+                    }
+                });
+    }
+
+    /** Begins a call with the same lease and key. The record still says "running", which would permit a new attempt. */
+    private CompletableFuture<Void> beginNext(JobCall next, SharedLease shared) {
+        synchronized (this) {
+            if (work == Work.OPEN) {
+                return CompletableFuture.failedFuture(new IllegalStateException("the job '" + job.name()
+                        + "' with the key '" + job.key() + "' is still running under the same lock, so this call would"
+                        + " wait for itself. Use another key, or wait for the result of the first call"));
+            }
+            if (work == Work.SUCCEEDED && !commit.isDone()) {
+                next.kept = kept;
+                return CompletableFuture.completedFuture(null);
+            }
+        }
+        return settled.thenCompose(recorded -> next.begin(shared));
+    }
+
+    /** Returns whether {@link #begin} has recorded an attempt, so that the method must run. */
+    boolean isAttempt() {
+        return running != null;
+    }
+
+    /** Returns the result of a call that makes no attempt; see {@link JobResult#of}. */
+    @Nullable
+    Object earlierResult() {
+        return result.of(kept);
+    }
+
+    /** Makes the success depend on a transaction, in place of the previous one. */
+    synchronized Transaction join() {
+        CompletableFuture<Boolean> joined = new CompletableFuture<>();
+        commit = joined;
+        return committed -> {
+            joined.complete(committed);
+            return waitsFor(joined) ? settled : CompletableFuture.completedFuture(null);
+        };
+    }
+
+    private synchronized boolean waitsFor(CompletableFuture<Boolean> transaction) {
+        return work != Work.OPEN && commit == transaction;
+    }
+
+    /** Keeps the value of the method for later calls, if it is a text. */
+    private void keep(@Nullable Object value) {
+        try {
+            kept = result.textOf(value).map(Value::text).map(JobCall::checkSize);
+        } catch (IllegalArgumentException refused) {
+            LOG.warn("the result of " + attempt() + " is not kept: " + refused.getMessage());
+        }
+    }
+
+    private static Value checkSize(Value text) {
+        if (text.length() > Once.MAX_RESULT_BYTES) {
+            throw new IllegalArgumentException("it has more than " + Once.MAX_RESULT_BYTES + " bytes");
+        }
+        return text;
+    }
+
+    /**
+     * Ends the work with a success. Only the first end counts.
+     *
+     * @param value the value of the method, its future or its {@code Mono}
+     * @return completes when the end is recorded, and fails if a success is not. It does not wait for an open
+     *     transaction, because the caller may commit only after it has the result
+     */
+    CompletableFuture<Void> succeeded(@Nullable Object value) {
+        CompletableFuture<Boolean> transaction;
+        synchronized (this) {
+            if (!end(Work.SUCCEEDED)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            keep(value);
+            transaction = commit;
+        }
+        if (transaction.isDone()) {
+            return recordOutcome(transaction.join());
+        }
+        transaction.thenCompose(this::recordOutcome).exceptionally(failure -> {
+            LOG.warn(
+                    "the success of " + attempt() + " is not recorded, so the job may run again",
+                    Callbacks.cause(failure));
+            return null;
+        });
+        return CompletableFuture.completedFuture(null);
+    }
+
+    /** Ends the work with a failure. The future completes when that is recorded, and never fails. */
+    CompletableFuture<Void> failed() {
+        return end(Work.FAILED) ? recordOutcome(false) : CompletableFuture.completedFuture(null);
+    }
+
+    /** Like {@link #failed}, for a method that was not called. The attempt does not count. */
+    CompletableFuture<Void> notStarted() {
+        return end(Work.FAILED)
+                ? record(Attempt::notStarted).exceptionally(unrecorded -> null)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private synchronized boolean end(Work how) {
+        boolean isFirst = isAttempt() && work == Work.OPEN;
+        if (isFirst) {
+            work = how;
+        }
+        return isFirst;
+    }
+
+    private CompletableFuture<Void> recordOutcome(boolean success) {
+        // The next caller treats an unrecorded failure like a recorded one.
+        return success
+                ? record(attempt -> kept.map(attempt::succeeded).orElseGet(attempt::succeeded))
+                : record(Attempt::failed).exceptionally(unrecorded -> null);
+    }
+
+    private CompletableFuture<Void> record(Function<Attempt, CompletableFuture<Void>> write) {
+        SharedLease shared = Objects.requireNonNull(running).shared();
+        CompletableFuture<Void> written = write.apply(attempt());
+        written.exceptionally(unrecorded -> null)
+                .thenCompose(ended -> {
+                    shared.jobs().remove(job.key());
+                    return shared.closeAsync();
+                })
+                .whenComplete((released, failure) -> settled.complete(null));
+        return settled.thenCompose(released -> written);
+    }
+
+    private Attempt attempt() {
+        return Objects.requireNonNull(running).attempt();
+    }
+}

@@ -1,0 +1,74 @@
+package io.claviger.spring;
+
+import io.claviger.kv.Value;
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+
+/** Translates between the result of a one-time method and the text that its record keeps for later calls. */
+final class JobResult {
+    private static final Set<String> NOTHING = Set.of("void", "java.lang.Void", "kotlin.Unit");
+
+    private final boolean isFuture;
+    private final boolean isOptional;
+    private final boolean isText;
+
+    /**
+     * Reads the return type of a method.
+     *
+     * @throws IllegalArgumentException if it has no value for a job that has succeeded before
+     */
+    JobResult(Method method) {
+        ResultKind kind = ResultKind.of(method);
+        ResolvableType declared = ResolvableType.forMethodParameter(new MethodParameter(method, -1));
+        Class<?> type = declared.toClass();
+        this.isFuture = type == CompletableFuture.class || type == CompletionStage.class;
+        boolean isPlain = kind == ResultKind.SUSPENDING || (kind == ResultKind.DIRECT && !isFuture);
+        ResolvableType value = isPlain ? declared : declared.getGeneric();
+        this.isOptional = value.toClass() == Optional.class && kind == ResultKind.DIRECT;
+        Class<?> content = (isOptional ? value.getGeneric() : value).toClass();
+        this.isText = content == String.class && kind != ResultKind.FLUX && kind != ResultKind.FLOW;
+        if (!isPlain || isOptional) {
+            checkEnded(content);
+        }
+        if (kind == ResultKind.SUSPENDING && !KotlinLock.acceptsNull(method)) {
+            throw new IllegalArgumentException(
+                    "the function has nothing to return when the job has succeeded before. Make its result nullable");
+        }
+        boolean isEmpty = NOTHING.contains(content.getName()) || (isFuture && content == Object.class);
+        if (kind == ResultKind.DIRECT && !isEmpty && !isOptional && !isText) {
+            throw new IllegalArgumentException("the method has no " + content.getSimpleName()
+                    + " to return when the job has succeeded before. Return void, a String or an Optional, or a"
+                    + " CompletableFuture of one of these");
+        }
+    }
+
+    private static void checkEnded(Class<?> content) {
+        if (Future.class.isAssignableFrom(content)
+                || CompletionStage.class.isAssignableFrom(content)
+                || LockedMethod.isAsynchronous(content)) {
+            throw new IllegalArgumentException("the result contains a " + content.getSimpleName()
+                    + ", whose work would outlast the record of the success. Return that result itself");
+        }
+    }
+
+    /** Returns the text to keep of the value of a method, its future or its {@code Mono}. */
+    Optional<String> textOf(@Nullable Object value) {
+        Optional<?> content = value instanceof Optional<?> optional ? optional : Optional.ofNullable(value);
+        return content.filter(any -> isText).map(String.class::cast);
+    }
+
+    /** Returns the result of a call that does not run. For a publisher, this is its value, or null if it has none. */
+    @Nullable
+    Object of(Optional<Value> kept) {
+        Optional<String> text = kept.filter(any -> isText).map(Value::asText);
+        Object value = isOptional ? text : text.orElse(null);
+        return isFuture ? CompletableFuture.completedFuture(value) : value;
+    }
+}

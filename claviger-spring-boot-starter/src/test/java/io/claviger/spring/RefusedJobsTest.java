@@ -1,0 +1,113 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.mock.env.MockEnvironment;
+import org.springframework.scheduling.annotation.Scheduled;
+import reactor.core.publisher.Mono;
+
+/** Mistakes in a one-time method stop the application, with a message that names the method. */
+class RefusedJobsTest {
+    @Retention(RetentionPolicy.RUNTIME)
+    @interface Says {
+        String value();
+    }
+
+    interface Mistakes {
+        @Says("the key in 'once' is empty")
+        @Locked(value = "a", once = "")
+        void emptyKey();
+
+        @Says("the key in 'once' is empty")
+        @Locked(value = "a", once = "${version: }")
+        void emptyProperty();
+
+        @Says("all calls would share one key")
+        @Locked(value = "a", once = "#id")
+        void noBraces(int id);
+
+        @Says("there is no parameter #di")
+        @Locked(value = "a", once = "{#di}")
+        void unknownParameter(int id);
+
+        @Says("Write oncePer = \"day\"")
+        @Locked(value = "a", once = "day")
+        void periodAsKey();
+
+        @Says("exclude each other")
+        @Locked(value = "a", once = "v1", oncePer = "day")
+        void keyAndPeriod();
+
+        @Says("'daily' is not a period")
+        @Locked(value = "a", oncePer = "daily")
+        void unknownPeriod();
+
+        @Says("'' is not a period")
+        @Locked(value = "a", oncePer = "${period:}")
+        void emptyPeriod();
+
+        @Says("needs one time zone")
+        @Locked(value = "a", oncePer = "day")
+        @Scheduled(cron = "@daily", zone = "Asia/Tokyo")
+        @Scheduled(cron = "@daily", zone = "Europe/Berlin")
+        void twoZones();
+
+        @Says("needs an exclusive lock")
+        @Locked(value = "a", once = "v1", capacity = 2)
+        void semaphore();
+
+        @Says("needs an exclusive lock")
+        @Locked(value = "a", oncePer = "day", mode = Locked.Mode.READ)
+        void reader();
+
+        @Says("must be at least 1")
+        @Locked(value = "a", once = "v1", attempts = 0)
+        void noAttempt();
+
+        @Says("'attempts' needs 'once' or 'oncePer'")
+        @Locked(value = "a", attempts = 5)
+        void attemptsAlone();
+
+        @Says("has no int to return")
+        @Locked(value = "a", once = "v1")
+        int number();
+
+        @Says("has no Object to return")
+        @Locked(value = "a", once = "v1")
+        Object anything();
+
+        @Says("has no Long to return")
+        @Locked(value = "a", once = "v1")
+        CompletableFuture<Long> futureNumber();
+
+        @Says("would outlast the record")
+        @Locked(value = "a", once = "v1")
+        Mono<Mono<String>> containedWork();
+    }
+
+    static Stream<Method> mistakes() {
+        return Arrays.stream(Mistakes.class.getDeclaredMethods());
+    }
+
+    @ParameterizedTest
+    @MethodSource("mistakes")
+    void theMistakeIsNamed(Method method) {
+        assertThatThrownBy(() -> new LockedMethod(
+                        method,
+                        method.getAnnotation(Locked.class),
+                        new MockEnvironment()::resolveRequiredPlaceholders,
+                        new StaticListableBeanFactory()))
+                .isInstanceOf(SettingException.class)
+                .hasMessageContaining("Mistakes." + method.getName())
+                .hasMessageContaining(method.getAnnotation(Says.class).value());
+    }
+}
