@@ -217,6 +217,10 @@
                 <exclude>io/claviger/spi/SendTime.java</exclude>
                 <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>
                 <exclude>io/claviger/client/CommandExit.java</exclude>
+                <exclude>io/claviger/client/Connector.java</exclude>
+                <exclude>io/claviger/client/ConnectorClients.java</exclude>
+                <exclude>io/claviger/client/PasswordFile.java</exclude>
+                <exclude>io/claviger/postgresql/PostgresBackendProvider.java</exclude>
                 <exclude>io/claviger/dynamodb/DynamoBackendProvider.java</exclude>
               </sourceFileExcludes>
               <!-- The module's own jar supplies the internal classes that those files import. -->

@@ -217,7 +217,7 @@ final class AdminConnection implements Connector.Listener {
 
     /** Ends the connection to a silent server, so that the next request uses another one. */
     private EndedException giveUp() {
-        Ending why = new Ending(false, server + " does not answer");
+        Ending why = new Ending(false, connector.describe(server) + " does not answer");
         silent = true;
         closed = true;
         connector.execute(() -> ended(why));

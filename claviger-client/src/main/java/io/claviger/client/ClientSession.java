@@ -71,7 +71,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         Timers timers = new Timers();
         this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
         this.pings = new Pings(settings, time, connector::execute, listener, timers);
-        this.queue = new SendQueue(heartbeats::sent);
+        this.queue = new SendQueue(heartbeats::sent, connector.minFramesUnderWay());
         this.reconnection = new Reconnection(settings, time, connector::execute, this);
     }
 
@@ -264,6 +264,13 @@ final class ClientSession implements Outbox, Reconnection.Target {
                 detach();
             }
             streamEnded(ending);
+        }
+
+        @Override
+        public void waiterEnded() {
+            if (isCurrent()) {
+                listener.attached();
+            }
         }
 
         private boolean isCurrent() {
@@ -532,6 +539,11 @@ final class ClientSession implements Outbox, Reconnection.Target {
         if (cause == Cause.REFUSED) {
             listener.sessionOver(LossReason.SESSION_LOST);
         }
+    }
+
+    @Override
+    public String describe(ServerAddress server) {
+        return connector.describe(server);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.Capability;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
@@ -7,13 +8,16 @@ import io.claviger.UnavailableException;
 import io.claviger.engine.ByteReader;
 import io.claviger.internal.ConnectFailure;
 import java.nio.ByteBuffer;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Connects a client to servers, and runs the client's tasks one after the other. This sequence of tasks is called the client's loop. It has
- * no thread of its own. Tests implement this interface with a network in virtual time.
+ * no thread of its own. Tests implement this interface with a network in virtual time, and {@code claviger-postgresql} with a database.
+ * Internal.
  */
-interface Connector extends AutoCloseable {
+public interface Connector extends AutoCloseable {
 
     /**
      * Runs a task on the loop, in the calling thread or in another one, perhaps after this method has returned. The caller must not hold a
@@ -32,6 +36,21 @@ interface Connector extends AutoCloseable {
 
     /** Lets a thread other than the callers receive the next responses. */
     default void readInBackground() {}
+
+    /** Returns what the servers can do. */
+    default Set<Capability> capabilities() {
+        return EnumSet.allOf(Capability.class);
+    }
+
+    /** Returns how many frames with new requests the client sends at least before it waits for a response. */
+    default int minFramesUnderWay() {
+        return 1;
+    }
+
+    /** Returns the name of a server in messages. */
+    default String describe(ServerAddress server) {
+        return server.toString();
+    }
 
     /** Starts to connect to a server. Called on the loop. The listener is never called before this method returns. */
     Stream open(ServerAddress server, Listener listener);
@@ -57,6 +76,9 @@ interface Connector extends AutoCloseable {
         /** Receives a frame, without its length. */
         void received(ByteReader frame);
 
+        /** Called if a waiting request was granted and lost before the client could be told. The client then sends it again. */
+        default void waiterEnded() {}
+
         /** Called last, when the connection has ended. */
         void ended(Ending ending);
     }
@@ -70,7 +92,7 @@ interface Connector extends AutoCloseable {
      * @param full whether the server answered, but has no room for this client now
      */
     record Ending(boolean refused, String message, ConnectFailure reason, boolean full) {
-        Ending(boolean refused, String message, ConnectFailure reason) {
+        public Ending(boolean refused, String message, ConnectFailure reason) {
             this(refused, message, reason, false);
         }
 

@@ -48,10 +48,15 @@ final class Reconnection {
 
     private static final Ending NO_RESPONSE = new Ending(false, "no response yet");
 
-    /** The session that needs a connection. Only {@link #hasStream} is called under the monitor of the reconnection. */
+    /** The session that needs a connection. Only {@link #hasStream} and {@link #describe} are called under the monitor of the reconnection. */
     interface Target {
         /** Connects to a server. Continues the current session, or opens a new one if there is none. */
         void connect(ServerAddress server);
+
+        /** Returns the name of a server in messages. */
+        default String describe(ServerAddress server) {
+            return server.toString();
+        }
 
         boolean hasStream();
 
@@ -222,7 +227,9 @@ final class Reconnection {
             accepted = false;
             // The last attempt may be too short for a response. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();
-            silence = cutShort ? errors.last(server).orElse(trouble) : new Ending(false, server + " does not answer");
+            silence = cutShort
+                    ? errors.last(server).orElse(trouble)
+                    : new Ending(false, target.describe(server) + " does not answer");
             trouble = opened.isDone() ? trouble : silence;
             number = ++attempts;
         }

@@ -13,6 +13,7 @@ import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -427,6 +428,9 @@ public final class RemoteAdmin implements AutoCloseable {
                     (Response.Told) servers.change(number -> new Request.Apply(number, command), ANSWER_NANOS);
             return told.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
         } catch (EndedException lost) {
+            if (lost.ending().reason() == ConnectFailure.RIGHTS) {
+                throw lost.toUser();
+            }
             throw new IndeterminateException(
                     "no response came, so the grants may or may not have been revoked: " + lost.getMessage());
         }

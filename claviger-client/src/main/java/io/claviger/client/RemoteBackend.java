@@ -9,7 +9,6 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
-import io.claviger.local.SystemTime;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.HandOffText;
@@ -19,7 +18,6 @@ import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -53,8 +51,8 @@ final class RemoteBackend implements LockBackend {
     }
 
     /** Opens a client. <b>Blocks</b> until its session is open, unless the client connects on first use. */
-    static RemoteBackend connect(ClientSettings settings, Connector connector) {
-        RemoteBackend backend = new RemoteBackend(settings, SystemTime.INSTANCE, connector);
+    static RemoteBackend connect(ClientSettings settings, TimeSource time, Connector connector) {
+        RemoteBackend backend = new RemoteBackend(settings, time, connector);
         try {
             Callbacks.join(backend.open());
             return backend;
@@ -71,7 +69,7 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public Set<Capability> capabilities() {
-        return EnumSet.allOf(Capability.class);
+        return connector.capabilities();
     }
 
     @Override
@@ -168,7 +166,8 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public String toString() {
-        return "servers " + settings.servers() + (claims.isClosed() ? ", closed" : "");
+        return "servers " + settings.servers().stream().map(connector::describe).toList()
+                + (claims.isClosed() ? ", closed" : "");
     }
 
     ClientSession session() {

@@ -4,6 +4,7 @@ import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.engine.Limits;
 import io.claviger.internal.ClientLabel;
+import io.claviger.local.SystemTime;
 import io.claviger.spi.Callbacks;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,7 +120,7 @@ public final class RemoteConfig {
     }
 
     RemoteBackend connectBackend() {
-        return RemoteBackend.connect(settings(), newConnector());
+        return RemoteBackend.connect(settings(), SystemTime.INSTANCE, newConnector());
     }
 
     ClientSettings settings() {

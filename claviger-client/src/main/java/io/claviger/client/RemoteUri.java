@@ -3,12 +3,9 @@ package io.claviger.client;
 import io.claviger.ServerAddress;
 import io.claviger.client.RemoteConfig.TlsFiles;
 import io.claviger.internal.FileNames;
-import io.claviger.internal.Passwords;
 import io.claviger.internal.ServerLists;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.AddressOptions;
-import io.claviger.tls.BadSecurityFileException;
-import io.claviger.tls.SmallFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +65,7 @@ final class RemoteUri {
 
     private static void apply(AddressOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
-        options.file("password-file").ifPresent(file -> builder.password(password(file)));
+        options.file("password-file").map(PasswordFile::read).ifPresent(builder::password);
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);
@@ -83,15 +80,5 @@ final class RemoteUri {
             throw new IllegalArgumentException("tls is off, but a file for it is named");
         }
         return named || flag.orElse(false) ? Optional.of(files) : Optional.empty();
-    }
-
-    private static String password(Path file) {
-        try {
-            return Passwords.ofClientFile(SmallFile.read("password", file));
-        } catch (BadSecurityFileException unreadable) {
-            throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
-        } catch (IllegalArgumentException wrong) {
-            throw new IllegalArgumentException("password file " + file + ": " + wrong.getMessage(), wrong);
-        }
     }
 }

@@ -65,6 +65,7 @@ final class SendQueue {
     private final ByteWriter out = new ByteWriter();
 
     private final ArrayDeque<Frame> underWay = new ArrayDeque<>();
+    private final int minUnderWay;
     private int maxUnderWay = MAX_FRAMES_UNDER_WAY;
 
     /** Whether the last grant came after a wait in the server's queue. */
@@ -83,6 +84,11 @@ final class SendQueue {
     private record Frame(long newest, long sentNanos) {}
 
     SendQueue(HeartbeatSent heartbeatSent) {
+        this(heartbeatSent, 1);
+    }
+
+    SendQueue(HeartbeatSent heartbeatSent, int minUnderWay) {
+        this.minUnderWay = minUnderWay;
         this.heartbeatSent = heartbeatSent;
     }
 
@@ -153,7 +159,7 @@ final class SendQueue {
     }
 
     private boolean takesUnsent() {
-        return underWay.size() < maxUnderWay && !unanswered.isFull();
+        return underWay.size() < Math.max(minUnderWay, maxUnderWay) && !unanswered.isFull();
     }
 
     /** Makes the next frame. The buffer is valid until another frame is made. */

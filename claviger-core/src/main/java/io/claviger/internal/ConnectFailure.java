@@ -10,6 +10,20 @@ public enum ConnectFailure {
     PASSWORD,
     /** No CA that the client trusts has signed the server's certificate. */
     UNTRUSTED_CERTIFICATE,
+    /** The database does not exist on its server. */
+    UNKNOWN_DATABASE,
+    /** The database is not PostgreSQL. */
+    NOT_POSTGRESQL,
+    /** Claviger's schema is not installed in the database. */
+    SCHEMA_MISSING,
+    /** The schema in the database needs a newer client. */
+    SCHEMA_TOO_NEW,
+    /** The role lacks a right in the database, or may not log in. */
+    RIGHTS,
+    /** The database is a standby, or read-only. */
+    STANDBY,
+    /** The database grants nothing for a while, after a fail-over or a restore. */
+    PAUSED,
     /** Any other reason, or the exception is not about a connection. */
     OTHER;
 

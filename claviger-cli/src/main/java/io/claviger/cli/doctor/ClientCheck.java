@@ -126,7 +126,7 @@ final class ClientCheck {
             case PASSWORD -> ". Copy the password file from the server, and name it in client.yaml: password-file";
             case UNKNOWN_HOST -> ". Correct url in client.yaml, or add the name to /etc/hosts";
             case UNTRUSTED_CERTIFICATE -> ". Copy ca.pem from the server";
-            case CONNECTION_REFUSED, OTHER -> "";
+            default -> "";
         };
     }
 

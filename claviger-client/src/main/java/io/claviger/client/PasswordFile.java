@@ -1,0 +1,26 @@
+package io.claviger.client;
+
+import io.claviger.internal.Passwords;
+import io.claviger.tls.BadSecurityFileException;
+import io.claviger.tls.SmallFile;
+import java.nio.file.Path;
+
+/** Reads the file of the option {@code password-file} in a URL. Internal. */
+public final class PasswordFile {
+    private PasswordFile() {}
+
+    /**
+     * Returns the password.
+     *
+     * @throws IllegalArgumentException if the file cannot be read, or has no password
+     */
+    public static String read(Path file) {
+        try {
+            return Passwords.ofClientFile(SmallFile.read("password", file));
+        } catch (BadSecurityFileException unreadable) {
+            throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
+        } catch (IllegalArgumentException wrong) {
+            throw new IllegalArgumentException("password file " + file + ": " + wrong.getMessage(), wrong);
+        }
+    }
+}

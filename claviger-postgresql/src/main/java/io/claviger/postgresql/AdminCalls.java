@@ -1,0 +1,143 @@
+package io.claviger.postgresql;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.LockView;
+import io.claviger.engine.LockView.ClaimView;
+import io.claviger.engine.OwnerKey;
+import io.claviger.engine.SessionKind;
+import io.claviger.engine.SessionView;
+import io.claviger.internal.ConnectFailure;
+import io.claviger.postgresql.Queries.Range;
+import io.claviger.wire.Protocol;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Answers the requests of an administrator's connection. */
+final class AdminCalls {
+    private final Database database;
+    private final Database.Settings settings;
+
+    AdminCalls(Database database, Database.Settings settings) {
+        this.database = database;
+        this.settings = settings;
+    }
+
+    Response open() throws SQLException {
+        // After a fail-over, this ends the old sessions, which would otherwise be listed.
+        var unused = database.call("commit_sweep");
+        return new Response.Accepted(Protocol.LEVEL);
+    }
+
+    Response answer(Request request) throws SQLException {
+        long sequence = request.sequence();
+        if (request instanceof Request.ListLocks list) {
+            return locks(sequence, Range.ofPage(list.prefix(), list.after()), list.limit(), list.maxWaiters());
+        } else if (request instanceof Request.ReadLock read) {
+            return locks(sequence, Range.of(read.name()), 1, read.maxWaiters());
+        } else if (request instanceof Request.ListSessions list) {
+            List<SessionView> all =
+                    database.query("list_sessions", AdminCalls::sessions, list.after(), list.limit() + 1);
+            return new Response.Sessions(sequence, page(all, list.limit()), all.size() > list.limit());
+        } else if (request instanceof Request.ReadStatus) {
+            return new Response.Status(sequence, database.query("status", AdminCalls::state));
+        } else if (request instanceof Request.Apply apply && apply.command() instanceof Command.Revoke revoke) {
+            return new Response.Told(sequence, new Event.Revoked(revoke.name(), unlock(revoke)));
+        } else if (request instanceof Request.ManageNodes) {
+            return new Response.Nodes(
+                    sequence, List.of(), "a database has no nodes. Only a cluster of Claviger servers has");
+        }
+        throw new Failures.Known(ConnectFailure.OTHER, "a database keeps no history. Only a Claviger server does");
+    }
+
+    private int unlock(Command.Revoke revoke) throws SQLException {
+        try {
+            return Integer.parseInt(database.call(
+                    "commit_unlock",
+                    Queries.utf8(revoke.name()),
+                    revoke.oldestToken(),
+                    revoke.newestToken(),
+                    revoke.urgency() == Command.Urgency.NOW,
+                    revoke.key().map(OwnerKey::text).orElse(null)));
+        } catch (SQLException failed) {
+            if (!Failures.state(failed).equals("42501")) {
+                throw failed;
+            }
+            String schema = PostgresSchema.identifier(settings.schema());
+            throw new Failures.Known(
+                    ConnectFailure.RIGHTS,
+                    "this role may not unlock. Connect as the owner of the schema, or let the owner run: GRANT ALL ON ALL"
+                            + " TABLES IN SCHEMA " + schema + " TO ROLE; GRANT USAGE ON ALL SEQUENCES IN SCHEMA "
+                            + schema
+                            + " TO ROLE");
+        }
+    }
+
+    private Response locks(long sequence, Range range, int limit, int maxWaiters) throws SQLException {
+        List<LockView> all = database.query(
+                "list_claims", rows -> locks(rows, maxWaiters), range.first, range.last, limit + 1, maxWaiters);
+        return new Response.Locks(sequence, page(all, limit), all.size() > limit, List.of());
+    }
+
+    private static List<LockView> locks(ResultSet rows, int maxWaiters) throws SQLException {
+        List<LockView> locks = new ArrayList<>();
+        while (rows.next()) {
+            String name = Queries.text(rows, "name");
+            if (!name.isEmpty()) {
+                int capacity = rows.getInt("capacity");
+                int available = capacity - rows.getInt("used");
+                locks.add(new LockView(
+                        name, capacity, available, new ArrayList<>(), new ArrayList<>(), rows.getInt("waiting")));
+            }
+            LockView lock = locks.get(locks.size() - 1);
+            ClaimView claim = Queries.claim(rows);
+            if (claim.token() != 0) {
+                lock.holders().add(claim);
+            } else if (maxWaiters > 0) {
+                lock.waiters().add(claim);
+            }
+        }
+        return locks;
+    }
+
+    private static List<SessionView> sessions(ResultSet rows) throws SQLException {
+        List<SessionView> sessions = new ArrayList<>();
+        while (rows.next()) {
+            sessions.add(new SessionView(
+                    rows.getLong("id"),
+                    SessionKind.TIMED,
+                    Queries.text(rows, "label"),
+                    rows.getInt("attachment"),
+                    Math.max(0, rows.getLong("age_nanos")),
+                    Queries.leftNanos(rows),
+                    rows.getInt("claims")));
+        }
+        return sessions;
+    }
+
+    private static Response.ServerState state(ResultSet row) throws SQLException {
+        row.next();
+        return new Response.ServerState(
+                "PostgreSQL " + row.getString("server") + ", schema " + row.getInt("schema_version"),
+                Math.max(0, row.getLong("uptime_nanos")),
+                row.getBoolean("synced") ? "database" : "database without fsync",
+                row.getLong("last_number"),
+                row.getLong("last_number"),
+                row.getInt("locks"),
+                row.getInt("sessions"),
+                row.getInt("holders"),
+                row.getInt("waiters"),
+                List.of(),
+                0,
+                0,
+                List.of());
+    }
+
+    private static <T> List<T> page(List<T> all, int limit) {
+        return all.subList(0, Math.min(all.size(), limit));
+    }
+}

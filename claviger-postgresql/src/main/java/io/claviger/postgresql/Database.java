@@ -1,0 +1,175 @@
+package io.claviger.postgresql;
+
+import io.claviger.internal.ConnectFailure;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.sql.Types;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+import org.postgresql.PGNotification;
+import org.postgresql.PGStatement;
+
+/**
+ * A connection to the database, which calls the routines of the schema. Closing it restores what it has changed on a borrowed connection.
+ * Used by one thread, except for {@link #abort}.
+ */
+final class Database implements AutoCloseable {
+    /** Ends a call on a dead network that no heartbeat has ended before. */
+    private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
+
+    /**
+     * How to reach the schema.
+     *
+     * @param listen empty = unless there is a pooler
+     */
+    record Settings(ConnectionSource source, String schema, Optional<Boolean> listen, Duration connectTimeout) {}
+
+    /** Reads the result of a query. */
+    interface Reader<T> {
+        T read(ResultSet rows) throws SQLException;
+    }
+
+    private final Connection connection;
+    private final String schema;
+    private final boolean autoCommit;
+    private final int networkTimeoutMillis;
+    private boolean listening;
+    private boolean pooled;
+
+    private Database(Connection connection, String schema) throws SQLException {
+        String product = connection.getMetaData().getDatabaseProductName();
+        if (!product.equals("PostgreSQL") || !connection.isWrapperFor(PGConnection.class)) {
+            throw new Failures.Known(
+                    ConnectFailure.NOT_POSTGRESQL,
+                    "the database is " + product + " with the driver "
+                            + connection.getMetaData().getDriverName()
+                            + ", but Claviger needs PostgreSQL with its own driver. Use such a database, or a Claviger server");
+        }
+        this.connection = connection;
+        this.schema = PostgresSchema.identifier(schema);
+        this.autoCommit = connection.getAutoCommit();
+        this.networkTimeoutMillis = connection.getNetworkTimeout();
+        connection.setAutoCommit(true);
+        connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
+    }
+
+    /** Opens or borrows a connection. Blocks. */
+    static Database open(Settings settings) throws SQLException {
+        Connection connection = settings.source().open(settings.connectTimeout());
+        try {
+            return new Database(connection, settings.schema());
+        } catch (SQLException | RuntimeException failed) {
+            connection.close();
+            throw failed;
+        }
+    }
+
+    /** Checks that the server is a primary, and that its schema fits this client. */
+    void check() throws SQLException {
+        int announced = connection.unwrap(PGConnection.class).getBackendPID();
+        // A pooler announces a process id of its own.
+        pooled = announced
+                != run("SELECT pg_backend_pid(), pg_is_in_recovery()", row -> {
+                    if (row.next() && row.getBoolean(2)) {
+                        throw new Failures.Known(ConnectFailure.STANDBY, Failures.STANDBY);
+                    }
+                    return row.getInt(1);
+                });
+        int oldestClient = query("schema_version", row -> row.next() ? row.getInt("oldest_client") : 0);
+        if (oldestClient > PostgresSchema.VERSION) {
+            throw new Failures.Known(
+                    ConnectFailure.SCHEMA_TOO_NEW,
+                    "the schema " + schema + " is newer than this client: it needs clients for version " + oldestClient
+                            + ", and this one knows version " + PostgresSchema.VERSION + ". Upgrade Claviger");
+        }
+    }
+
+    /** Returns whether {@link #check} has found a pooler, which may lose notifications. */
+    boolean isPooled() {
+        return pooled;
+    }
+
+    /** Calls a procedure, which commits, and returns its result. */
+    String call(String procedure, @Nullable Object... arguments) throws SQLException {
+        return run(
+                "CALL " + invocation(procedure, arguments.length),
+                row -> row.next() ? Objects.requireNonNullElse(row.getString(1), "") : "",
+                arguments);
+    }
+
+    <T> T query(String function, Reader<T> reader, @Nullable Object... arguments) throws SQLException {
+        return run("SELECT * FROM " + invocation(function, arguments.length), reader, arguments);
+    }
+
+    private String invocation(String routine, int arguments) {
+        return schema + "." + routine + "(" + String.join(",", Collections.nCopies(arguments, "?")) + ")";
+    }
+
+    private <T> T run(String sql, Reader<T> reader, @Nullable Object... arguments) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            // A named statement would be missing on the next connection of a pooler. The routines cache their plans.
+            statement.unwrap(PGStatement.class).setPrepareThreshold(0);
+            for (int i = 0; i < arguments.length; i++) {
+                if (arguments[i] instanceof String literal) {
+                    // The routine determines the type.
+                    statement.setObject(i + 1, literal, Types.OTHER);
+                } else {
+                    statement.setObject(i + 1, arguments[i]);
+                }
+            }
+            try (ResultSet rows = statement.executeQuery()) {
+                for (SQLWarning each = statement.getWarnings(); each != null; each = each.getNextWarning()) {
+                    if (Failures.isUnconfirmedCommit(each)) {
+                        throw each;
+                    }
+                }
+                return reader.read(rows);
+            }
+        }
+    }
+
+    /** Listens for the notifications of a session. Repeating it shows whether the connection works. */
+    void listen(long session) throws SQLException {
+        listening = true;
+        execute("LISTEN claviger_" + session);
+    }
+
+    PGNotification[] awaitNotifications(int timeoutMillis) throws SQLException {
+        return connection.unwrap(PGConnection.class).getNotifications(timeoutMillis);
+    }
+
+    private void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    /** Closes the socket, from any thread. A call is never cancelled, because a cancelled wait for the standby reports success. */
+    void abort() {
+        try {
+            connection.abort(Runnable::run);
+        } catch (SQLException alreadyClosed) {
+            return;
+        }
+    }
+
+    @Override
+    public void close() throws SQLException {
+        try (connection) {
+            if (listening) {
+                execute("UNLISTEN *");
+                var unused = connection.unwrap(PGConnection.class).getNotifications();
+            }
+            connection.setNetworkTimeout(Runnable::run, networkTimeoutMillis);
+            connection.setAutoCommit(autoCommit);
+        }
+    }
+}

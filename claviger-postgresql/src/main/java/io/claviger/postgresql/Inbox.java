@@ -1,0 +1,174 @@
+package io.claviger.postgresql;
+
+import io.claviger.engine.Command;
+import io.claviger.wire.ClientFrame;
+import io.claviger.wire.Request;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/** The requests and notifications that wait for the next call of the database. Heartbeats overtake the requests (L6). Thread-safe. */
+final class Inbox {
+    /** A call holds the gates of all its commands until it commits, so it must be short. */
+    private static final int MAX_COMMANDS = 256;
+
+    private static final int MAX_CALL_BYTES = 1024 * 1024;
+
+    /**
+     * The work for one call.
+     *
+     * @param commands numbered commands, in order
+     * @param next the request behind them, if it needs a call of its own
+     * @param heartbeat the frame of the newest heartbeat; 0 = none
+     * @param frame the newest frame
+     * @param woken whether a waiter may have been granted
+     * @param warned whether a grant may have been lost
+     */
+    record Work(
+            List<Request.Apply> commands,
+            @Nullable Request next,
+            long heartbeat,
+            long frame,
+            long acknowledged,
+            boolean woken,
+            boolean warned) {}
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition changed = lock.newCondition();
+
+    /** All fields below are guarded by the lock. */
+    private final ArrayDeque<Request> requests = new ArrayDeque<>();
+
+    private long heartbeat;
+    private long frame;
+    private long acknowledged;
+    private boolean woken;
+    private boolean warned;
+    private boolean closed;
+
+    /** The number of requests for which the stream's thread waits. */
+    private int wanted = 1;
+
+    void add(ClientFrame next) {
+        change(() -> {
+            frame = next.number();
+            acknowledged = next.acknowledged();
+            for (Request request : next.requests()) {
+                if (request instanceof Request.Apply apply && apply.command() instanceof Command.RenewSession) {
+                    heartbeat = frame;
+                } else if (!(request instanceof Request.ReportExit)) {
+                    requests.add(request);
+                }
+            }
+        });
+    }
+
+    /** Notes a notification of the database. */
+    void wake(boolean lost) {
+        change(() -> {
+            woken = true;
+            warned |= lost;
+        });
+    }
+
+    /** Ends the waiting. Requests that were added before are still taken. */
+    void close() {
+        change(() -> closed = true);
+    }
+
+    private void change(Runnable change) {
+        lock.lock();
+        try {
+            change.run();
+            if (isReady()) {
+                changed.signal();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private boolean isReady() {
+        return requests.size() >= wanted || heartbeat != 0 || woken || closed;
+    }
+
+    /** Waits for the next request. Returns null after the end. */
+    @Nullable
+    Request take() {
+        lock.lock();
+        try {
+            while (requests.isEmpty() && !closed) {
+                changed.awaitUninterruptibly();
+            }
+            return requests.poll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Waits for work, at most for the timeout. Returns null after the end.
+     *
+     * @param expected how many callers the last call has answered. Their next requests should share one commit
+     * @param gatherNanos how long to wait for them
+     */
+    @Nullable
+    Work take(long timeoutNanos, int expected, long gatherNanos) {
+        lock.lock();
+        try {
+            await(Math.min(expected, MAX_COMMANDS), gatherNanos);
+            await(1, timeoutNanos);
+            if (closed && requests.isEmpty()) {
+                return null;
+            }
+            List<Request.Apply> commands = takeCommands();
+            Request next = isCommand(requests.peek()) ? null : requests.poll();
+            Work work = new Work(commands, next, heartbeat, frame, acknowledged, woken, warned);
+            heartbeat = 0;
+            woken = false;
+            warned = false;
+            return work;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    int size() {
+        lock.lock();
+        try {
+            return requests.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void await(int count, long timeoutNanos) {
+        wanted = count;
+        try {
+            long left = timeoutNanos;
+            while (left > 0 && !isReady()) {
+                left = changed.awaitNanos(left);
+            }
+        } catch (InterruptedException ignored) {
+            // An application may interrupt all threads of a group. Only the client ends its stream.
+        }
+    }
+
+    private List<Request.Apply> takeCommands() {
+        List<Request.Apply> commands = new ArrayList<>();
+        int bytes = 0;
+        while (commands.size() < MAX_COMMANDS && bytes < MAX_CALL_BYTES && isCommand(requests.peek())) {
+            Request.Apply apply = (Request.Apply) requests.remove();
+            commands.add(apply);
+            bytes += Commands.size(apply.command());
+        }
+        return commands;
+    }
+
+    private static boolean isCommand(@Nullable Request request) {
+        return request instanceof Request.Apply apply && !(apply.command() instanceof Command.EndSession);
+    }
+}

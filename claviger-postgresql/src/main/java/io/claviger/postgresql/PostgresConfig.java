@@ -1,0 +1,257 @@
+package io.claviger.postgresql;
+
+import io.claviger.LockClient;
+import io.claviger.ServerAddress;
+import io.claviger.client.ConnectorClients;
+import io.claviger.client.PasswordFile;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteConfig;
+import io.claviger.local.SystemTime;
+import io.claviger.spi.AddressOptions;
+import io.claviger.spi.LockBackend;
+import io.claviger.spi.TimeSource;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import javax.sql.DataSource;
+
+/**
+ * The configuration of a client whose locks and records are in a PostgreSQL database. Immutable. The database needs the
+ * {@linkplain PostgresSchema schema}. Example:
+ *
+ * <pre>{@code
+ * LockClient client = PostgresConfig.of(dataSource).connect();
+ * LockClient other = PostgresConfig.of("postgresql://app@db/shop").toBuilder().label("billing").build().connect();
+ * }</pre>
+ *
+ * <p>A client keeps two connections until it is closed, or one if it does not {@linkplain Builder#listen listen}. So an exhausted pool
+ * cannot delay its heartbeats. It uses them in its own threads, and never joins a transaction of the application.
+ */
+public final class PostgresConfig {
+    private final ConnectionSource source;
+    private final RemoteConfig client;
+    private final String schema;
+    private final Optional<Boolean> listen;
+
+    private PostgresConfig(Builder builder) {
+        this.source = builder.source;
+        this.client = builder.client.build();
+        this.schema = builder.schema;
+        this.listen = builder.listen;
+    }
+
+    /** Returns the defaults for a data source. Its connections must lead to the primary server. Does not connect. */
+    public static PostgresConfig of(DataSource dataSource) {
+        return new Builder(new ConnectionSource.Borrowed(dataSource), RemoteConfig.builder()).build();
+    }
+
+    /**
+     * Reads a URL: {@code postgresql://USER:PASSWORD@HOST:PORT,HOST:PORT/DATABASE?OPTION=VALUE}, the same with {@code postgres:}, or a JDBC
+     * URL. Does not connect.
+     *
+     * <p>Claviger's options are {@code session-ttl}, {@code connect-timeout}, {@code label}, {@code lazy}, {@code schema}, {@code listen}
+     * and {@code password-file}. The others go to the JDBC driver. Without a password, the client uses {@code PGPASSWORD}, and then
+     * {@code ~/.pgpass}.
+     *
+     * @throws IllegalArgumentException if the URL is malformed. The message never contains the password
+     */
+    public static PostgresConfig of(String url) {
+        return of(url, System.getenv());
+    }
+
+    /** Like {@link #of(String)}, with other environment variables than those of this process. */
+    public static PostgresConfig of(String url, Map<String, String> environment) {
+        PostgresUrl parsed = PostgresUrl.parse(url, environment);
+        Builder builder = new Builder(
+                parsed, RemoteConfig.builder().servers(parsed.hosts().subList(0, 1)));
+        AddressOptions options = parsed.options();
+        options.file("password-file").map(PasswordFile::read).ifPresent(builder::password);
+        options.duration("session-ttl").ifPresent(builder::sessionTtl);
+        options.duration("connect-timeout").ifPresent(builder::connectTimeout);
+        options.text("label").ifPresent(builder::label);
+        options.flag("lazy").ifPresent(builder::lazy);
+        options.exactText("schema").ifPresent(builder::schema);
+        options.flag("listen").ifPresent(builder::listen);
+        return builder.build();
+    }
+
+    /** Returns a builder that starts with these values. */
+    public Builder toBuilder() {
+        Builder builder = new Builder(source, client.toBuilder());
+        builder.schema = schema;
+        builder.listen = listen;
+        return builder;
+    }
+
+    /**
+     * Opens a client.
+     *
+     * <p><b>Blocks</b> until a session is open, at most for the connect timeout. Once the database has accepted the connection, it blocks for
+     * up to three times the connect timeout. With {@link Builder#lazy} it does not block.
+     *
+     * @throws io.claviger.UnavailableException if the database cannot be reached in time, is a standby, or pauses after a fail-over
+     * @throws io.claviger.RejectedException if the password is wrong, the schema or a right is missing, or the database is not PostgreSQL
+     */
+    public LockClient connect() {
+        return LockClient.over(connectBackend());
+    }
+
+    /**
+     * Opens an administrator's connection. Blocks and fails like {@link #connect()}. A database has no history and no nodes, and
+     * {@link RemoteAdmin#unlock} needs rights on the tables.
+     */
+    public RemoteAdmin connectAdmin() {
+        return ConnectorClients.admin(client, newConnector(false));
+    }
+
+    LockBackend connectBackend() {
+        return connectBackend(SystemTime.INSTANCE, newConnector(client.lazy()));
+    }
+
+    LockBackend connectBackend(TimeSource time, PostgresConnector connector) {
+        return ConnectorClients.backend(client, time, connector);
+    }
+
+    PostgresConnector newConnector(boolean lazy) {
+        return new PostgresConnector(new Database.Settings(source, schema, listen, client.connectTimeout()), lazy);
+    }
+
+    /** Returns the hosts of the URL; empty for a data source. */
+    public List<ServerAddress> hosts() {
+        return source instanceof PostgresUrl url ? url.hosts() : List.of();
+    }
+
+    /** Returns the name of the schema. */
+    public String schema() {
+        return schema;
+    }
+
+    /** Returns how long the session lives without contact. */
+    public Duration sessionTtl() {
+        return client.sessionTtl();
+    }
+
+    /** Returns the timeout for connecting to the database. */
+    public Duration connectTimeout() {
+        return client.connectTimeout();
+    }
+
+    /** Returns the client's label, which people see beside its locks. */
+    public String label() {
+        return client.label();
+    }
+
+    /** Returns whether the client connects in the background. */
+    public boolean lazy() {
+        return client.lazy();
+    }
+
+    /** Names the database for people, such as {@code postgresql://app@db:5432/shop}. Shows neither the password nor options. */
+    @Override
+    public String toString() {
+        return source.toString();
+    }
+
+    /** Builds a {@link PostgresConfig}. Not thread-safe. */
+    public static final class Builder {
+        private final RemoteConfig.Builder client;
+        private ConnectionSource source;
+        private String schema = PostgresSchema.DEFAULT_NAME;
+        private Optional<Boolean> listen = Optional.empty();
+
+        private Builder(ConnectionSource source, RemoteConfig.Builder client) {
+            this.source = source;
+            this.client = client;
+        }
+
+        /**
+         * Sets the name of the schema. Default: {@value PostgresSchema#DEFAULT_NAME}.
+         *
+         * @throws IllegalArgumentException if {@link PostgresSchema#sql(String)} refuses the name
+         */
+        public Builder schema(String name) {
+            var unused = PostgresSchema.identifier(name);
+            this.schema = name;
+            return this;
+        }
+
+        /**
+         * Sets whether a second connection listens for grants and revocations. Without it, a waiting client polls every 50 ms, and a holder
+         * notices a revocation at its next heartbeat. Default: on, except behind a pooler such as PgBouncer.
+         */
+        public Builder listen(boolean listens) {
+            this.listen = Optional.of(listens);
+            return this;
+        }
+
+        /**
+         * Sets the password. It replaces that of the URL and of the environment.
+         *
+         * @throws IllegalArgumentException if it is empty, or the connections come from a data source
+         */
+        public Builder password(String secret) {
+            if (secret.isEmpty()) {
+                throw new IllegalArgumentException("the password is empty");
+            }
+            if (!(source instanceof PostgresUrl url)) {
+                throw new IllegalArgumentException("a data source has its own password. Set it there");
+            }
+            this.source = url.withPassword(secret);
+            return this;
+        }
+
+        /**
+         * Sets how long the session lives without contact: 1 s to 10 min. Default: 15 s.
+         *
+         * @throws IllegalArgumentException for any other value
+         */
+        public Builder sessionTtl(Duration ttl) {
+            if (ttl.compareTo(Duration.ofSeconds(1)) < 0 || ttl.compareTo(Duration.ofMinutes(10)) > 0) {
+                throw new IllegalArgumentException(
+                        "a session in a database cannot end with its connection. Set its time to live to between 1 s and 10 min");
+            }
+            client.sessionTtl(ttl);
+            return this;
+        }
+
+        /** Sets the timeout for connecting, as {@link RemoteConfig.Builder#connectTimeout} does. Default: 5 s. */
+        public Builder connectTimeout(Duration timeout) {
+            client.connectTimeout(timeout);
+            return this;
+        }
+
+        /** Sets the client's label, as {@link RemoteConfig.Builder#label} does. */
+        public Builder label(String text) {
+            client.label(text);
+            return this;
+        }
+
+        /** Sets the program's name in the default label. Default: the name of its main class. */
+        public Builder program(String name) {
+            client.program(name);
+            return this;
+        }
+
+        /** Sets the executor for listeners and dependent stages, as {@link RemoteConfig.Builder#executor} does. */
+        public Builder executor(Executor runner) {
+            client.executor(runner);
+            return this;
+        }
+
+        /**
+         * Sets whether {@link PostgresConfig#connect} returns at once. The client then connects in the background, and waits even for a
+         * missing schema. A call waits for the connection, at most for the connect timeout.
+         */
+        public Builder lazy(boolean connectLater) {
+            client.lazy(connectLater);
+            return this;
+        }
+
+        /** Returns the configuration. */
+        public PostgresConfig build() {
+            return new PostgresConfig(this);
+        }
+    }
+}

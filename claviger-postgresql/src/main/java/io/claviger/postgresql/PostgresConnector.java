@@ -1,0 +1,99 @@
+package io.claviger.postgresql;
+
+import io.claviger.Capability;
+import io.claviger.ServerAddress;
+import io.claviger.client.Connector;
+import java.util.EnumSet;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the client of a server use a database instead. The client keeps its sessions, retries and validity; a {@link DatabaseStream} answers
+ * its frames. The first thread that finds the loop free runs it.
+ */
+final class PostgresConnector implements Connector {
+    /** A stream makes its own batches, so the client need not hold frames back. */
+    private static final int FRAMES_UNDER_WAY = 1_024;
+
+    private final Database.Settings settings;
+    private final Patience patience;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
+    private volatile @Nullable DatabaseStream current;
+
+    PostgresConnector(Database.Settings settings, boolean lazy) {
+        this.settings = settings;
+        this.patience = new Patience(lazy);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        while (!tasks.isEmpty() && runner.compareAndSet(null, Thread.currentThread())) {
+            try {
+                for (Runnable next = tasks.poll(); next != null; next = tasks.poll()) {
+                    next.run();
+                }
+            } catch (RuntimeException | Error failed) {
+                // The task may be that of another thread. The next connection finds out which requests were applied.
+                DatabaseStream stream = current;
+                if (stream != null) {
+                    stream.fail(failed);
+                }
+            } finally {
+                runner.set(null);
+            }
+        }
+    }
+
+    @Override
+    public boolean isOnLoop() {
+        return runner.get() == Thread.currentThread();
+    }
+
+    @Override
+    public Set<Capability> capabilities() {
+        return EnumSet.complementOf(EnumSet.of(Capability.DEADLOCK_DETECTION));
+    }
+
+    @Override
+    public int minFramesUnderWay() {
+        return FRAMES_UNDER_WAY;
+    }
+
+    @Override
+    public String describe(ServerAddress server) {
+        return settings.source().toString();
+    }
+
+    @Override
+    public Stream open(ServerAddress server, Listener listener) {
+        DatabaseStream stream = new DatabaseStream(settings, patience, this::execute, listener);
+        current = stream;
+        stream.start();
+        return stream;
+    }
+
+    /** Lets the next call ask for grants and losses. Polls follow the real time, which a test in virtual time cannot wait for. */
+    void poll() {
+        DatabaseStream stream = current;
+        if (stream != null) {
+            stream.poll();
+        }
+    }
+
+    /** Waits until the connections are returned, because the application may close its pool next. The loop continues. */
+    @Override
+    public void close() {
+        DatabaseStream last = current;
+        if (last != null) {
+            last.end();
+            if (!isOnLoop()) {
+                last.awaitEnd();
+            }
+        }
+    }
+}

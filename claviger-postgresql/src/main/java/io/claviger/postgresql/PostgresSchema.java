@@ -1,0 +1,57 @@
+package io.claviger.postgresql;
+
+import io.claviger.internal.StrayCharacters;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+
+/**
+ * The SQL that installs Claviger's tables and functions in a database. It is one statement, for {@code psql}, a migration tool or
+ * {@link java.sql.Statement#execute(String)}. It needs no superuser and no extension. Running it again changes nothing.
+ */
+public final class PostgresSchema {
+    /** The default name of the schema: {@value}. */
+    public static final String DEFAULT_NAME = "claviger";
+
+    /** The version of the schema that this client installs and needs. */
+    public static final int VERSION = 1;
+
+    /** PostgreSQL cuts longer identifiers. */
+    private static final int MAX_NAME_BYTES = 63;
+
+    private PostgresSchema() {}
+
+    /** Returns the SQL for the schema {@value #DEFAULT_NAME}. */
+    public static String sql() {
+        return sql(DEFAULT_NAME);
+    }
+
+    /**
+     * Returns the SQL for a schema of another name. Each schema has its own locks and records.
+     *
+     * @param name taken as it is, with its case: 1 to 63 bytes without {@code $} and control characters
+     * @throws IllegalArgumentException for any other name
+     */
+    public static String sql(String name) {
+        String identifier = identifier(name);
+        try (InputStream in = Objects.requireNonNull(PostgresSchema.class.getResourceAsStream("schema.sql"))) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace(identifier(DEFAULT_NAME), identifier);
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
+    }
+
+    /** Returns the name of a schema in quotation marks. A {@code $} could end the body of a function, and a line break a comment. */
+    static String identifier(String name) {
+        if (name.isEmpty()
+                || name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES
+                || name.startsWith("pg_")
+                || name.chars().anyMatch(c -> c == '$' || Character.isISOControl(c))) {
+            throw new IllegalArgumentException("invalid schema name " + StrayCharacters.quoted(name)
+                    + ". Use 1 to 63 bytes without $ and control characters, and do not begin with pg_");
+        }
+        return '"' + name.replace("\"", "\"\"") + '"';
+    }
+}

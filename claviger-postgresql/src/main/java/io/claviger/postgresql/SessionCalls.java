@@ -1,0 +1,252 @@
+package io.claviger.postgresql;
+
+import io.claviger.engine.EndReason;
+import io.claviger.engine.Event;
+import io.claviger.engine.LossReason;
+import io.claviger.engine.OwnerKey;
+import io.claviger.internal.ConnectFailure;
+import io.claviger.postgresql.Commands.Reply;
+import io.claviger.wire.Protocol;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves a session on one connection. All commands that have arrived become one call of the database, with one commit.
+ *
+ * <p>A server tells a client of grants and losses; the database must be asked. So this class tracks the keys that wait and hold. Each
+ * heartbeat asks about all grants, and their losses reach the client before the confirmation (S7). Used by the stream's thread.
+ */
+final class SessionCalls implements AutoCloseable {
+    /** How often a waiting client looks for expired holders, and for grants if notifications do not reach it (P5). */
+    private static final long SLOW_POLL_NANOS = 500_000_000L;
+
+    private static final long FAST_POLL_NANOS = 50_000_000L;
+    private static final long SWEEP_NANOS = 60_000_000_000L;
+
+    /** The first sweep comes behind the first requests of a short-lived client. */
+    private static final long NEXT_SWEEP_NANOS = 20_000_000L;
+
+    /** The longest wait for the next requests of the callers that a call has answered. */
+    private static final long MAX_GATHER_NANOS = 1_000_000L;
+
+    /** The client's side of the stream. */
+    interface Client {
+        void opened();
+
+        /**
+         * Passes responses on.
+         *
+         * @param appliedFrame the client may forget the frames before it. With 0, the time of a late grant is unknown (S7)
+         */
+        void deliver(long appliedFrame, List<Response> responses);
+
+        void waiterEnded();
+    }
+
+    private final Database database;
+    private final Database.Settings settings;
+    private final Inbox inbox;
+    private final Client client;
+    private final Set<OwnerKey> waiting = new HashSet<>();
+
+    /** The grants that the client knows of, with their tokens; 0 = unknown. */
+    private final Map<OwnerKey, Long> holding = new HashMap<>();
+
+    private @Nullable Notifications notifications;
+    private long session;
+    private OwnerKey secret = OwnerKey.of(UUID.randomUUID());
+    private int attachment = 1;
+    private long acknowledged;
+    private long appliedFrame;
+    private long polledNanos;
+    private long sweepNanos = System.nanoTime() + NEXT_SWEEP_NANOS;
+    private int expected;
+    private long callNanos;
+    private boolean over;
+
+    SessionCalls(Database database, Database.Settings settings, Inbox inbox, Client client) {
+        this.database = database;
+        this.settings = settings;
+        this.inbox = inbox;
+        this.client = client;
+    }
+
+    /** Opens or continues the session, and answers its requests until it or the stream ends. */
+    void serve(Request opening) throws SQLException {
+        boolean listens = settings.listen().orElse(!database.isPooled());
+        if (opening instanceof Request.Attach attach) {
+            session = attach.session();
+            secret = attach.secret();
+            attachment = attach.attachment();
+            exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(Protocol.LEVEL)));
+        } else {
+            open((Request.Open) opening, listens);
+        }
+        if (listens && !over) {
+            notifications = Notifications.start(settings, session, inbox);
+        }
+        while (!over) {
+            Inbox.Work work = inbox.take(idleNanos(), expected, Math.min(callNanos / 2, MAX_GATHER_NANOS));
+            if (work == null) {
+                return;
+            }
+            perform(work);
+        }
+    }
+
+    private void open(Request.Open open, boolean listens) throws SQLException {
+        byte[] label = open.label().getBytes(StandardCharsets.UTF_8);
+        session = Long.parseLong(database.call("commit_open", secret.text(), open.ttlNanos(), label, listens));
+        if (session < 0) {
+            throw new Failures.Known(
+                    ConnectFailure.PAUSED,
+                    "the locks pause after a fail-over or a restore, until earlier holders have stopped. Try again in "
+                            + -session + " s");
+        }
+        client.opened();
+        client.deliver(0, List.of(new Response.Opened(Protocol.LEVEL, session, secret)));
+    }
+
+    private long idleNanos() {
+        return Math.min(sweepNanos - System.nanoTime(), waiting.isEmpty() ? Long.MAX_VALUE : untilPollNanos());
+    }
+
+    private long untilPollNanos() {
+        boolean notified = notifications != null && notifications.arrive();
+        return polledNanos + (notified ? SLOW_POLL_NANOS : FAST_POLL_NANOS) - System.nanoTime();
+    }
+
+    private void perform(Inbox.Work work) throws SQLException {
+        acknowledged = work.acknowledged();
+        appliedFrame = work.heartbeat() != 0 ? work.heartbeat() : work.frame();
+        expected = 0;
+        boolean polls = work.heartbeat() == 0 && !waiting.isEmpty() && (work.warned() || untilPollNanos() <= 0);
+        if (polls || waiting.isEmpty()) {
+            polledNanos = System.nanoTime();
+        }
+        int waiters = waiting.size();
+        if (work.heartbeat() != 0) {
+            exchange("heartbeat", work.commands(), true, List.of(new Response.HeartbeatApplied(work.heartbeat())));
+        } else if (polls
+                || !work.commands().isEmpty()
+                || (work.woken() && !waiting.isEmpty())
+                || (work.warned() && !holding.isEmpty())) {
+            exchange(polls ? "poll" : "", work.commands(), work.warned(), List.of());
+        }
+        if (notifications != null && !work.woken() && work.commands().isEmpty() && waiting.size() < waiters) {
+            notifications.doubt();
+        }
+        Request next = work.next();
+        if (next != null && !over) {
+            answer(next);
+        }
+        if (!over && sweepNanos - System.nanoTime() <= 0) {
+            boolean more = Boolean.parseBoolean(database.call("commit_sweep"));
+            sweepNanos = System.nanoTime() + (more ? NEXT_SWEEP_NANOS : SWEEP_NANOS);
+        }
+    }
+
+    private void answer(Request request) throws SQLException {
+        if (request instanceof Request.Verify verify) {
+            verify.keys().forEach(key -> holding.putIfAbsent(key, 0L));
+            // The losses arrive as notifications before this response.
+            exchange(
+                    "",
+                    List.of(),
+                    true,
+                    List.of(new Response.Verified(verify.keys().size(), List.of())));
+        } else if (request instanceof Request.Apply end) {
+            if (notifications != null) {
+                notifications.stop();
+            }
+            Response ended = new Response.Told(end.sequence(), new Event.SessionEnded(0, EndReason.CLOSED));
+            exchange("end", List.of(), true, List.of(ended));
+            over = true;
+        } else {
+            client.deliver(appliedFrame, List.of(Queries.answer(database, request)));
+        }
+    }
+
+    private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
+            throws SQLException {
+        long begun = System.nanoTime();
+        List<Reply> replies = Commands.replies(database.call(
+                "commit_exchange",
+                session,
+                secret.text(),
+                attachment,
+                acknowledged,
+                purpose,
+                Commands.array(commands),
+                Commands.keys(waiting),
+                Commands.keys(verifies ? holding.keySet() : Set.of())));
+        callNanos = System.nanoTime() - begun;
+        List<Response> notices = new ArrayList<>();
+        List<Response> answers = new ArrayList<>();
+        Set<OwnerKey> answered = new HashSet<>();
+        boolean waiterEnded = false;
+        for (Reply reply : replies) {
+            Event event = reply.toEvent();
+            if (reply.sequence() != 0) {
+                answers.add(new Response.Told(reply.sequence(), event));
+                answered.add(reply.key());
+                track(reply.key(), event, notices);
+            } else if (event instanceof Event.Rejected) {
+                over = true;
+                client.deliver(0, List.of(new Response.Told(0, event)));
+                return;
+            } else if (event instanceof Event.Granted && waiting.contains(reply.key())) {
+                track(reply.key(), event, notices);
+                notices.add(new Response.Told(0, event));
+            } else if (event instanceof Event.NotHeld && !answered.contains(reply.key())) {
+                waiterEnded |= waiting.contains(reply.key());
+                track(reply.key(), event, notices);
+            }
+        }
+        answers.addAll(confirmations);
+        expected = inbox.size() + (waiting.isEmpty() ? commands.size() : 0);
+        client.deliver(0, notices);
+        client.deliver(appliedFrame, answers);
+        if (waiterEnded) {
+            client.waiterEnded();
+        }
+    }
+
+    /** Notes the new state of a key. If the client did not end its grant itself, it is told of the loss. */
+    private void track(OwnerKey key, Event event, List<Response> notices) {
+        waiting.remove(key);
+        if (event instanceof Event.Renewed) {
+            holding.putIfAbsent(key, 0L);
+            return;
+        }
+        Long token = holding.remove(key);
+        boolean stays =
+                event instanceof Event.Granted granted && (token == null || token == 0 || token == granted.token());
+        if (token != null && !stays && !(event instanceof Event.Released || event instanceof Event.HandedOff)) {
+            // A lease expires at the client first. So a loss that is news to the client is a revocation.
+            notices.add(0, new Response.Told(0, new Event.Lost(0, key, "", token, LossReason.REVOKED)));
+        }
+        if (event instanceof Event.Granted granted) {
+            holding.put(key, granted.token());
+        } else if (event instanceof Event.Queued) {
+            waiting.add(key);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (notifications != null) {
+            notifications.close();
+        }
+    }
+}

@@ -1,0 +1,12 @@
+package io.claviger.postgresql;
+
+import org.junit.jupiter.api.Tag;
+
+/** Runs the contract on the PostgreSQL of this machine. */
+@Tag("full")
+class DirectContractTest extends DatabaseContract {
+    @Override
+    TestServer database() {
+        return TestServer.shared();
+    }
+}

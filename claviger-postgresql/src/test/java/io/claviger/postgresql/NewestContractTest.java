@@ -1,0 +1,12 @@
+package io.claviger.postgresql;
+
+import org.junit.jupiter.api.Tag;
+
+/** Runs the contract on the newest major version of PostgreSQL. */
+@Tag("full")
+class NewestContractTest extends DatabaseContract {
+    @Override
+    TestServer database() {
+        return closedAtEnd(TestServer.startNewest());
+    }
+}

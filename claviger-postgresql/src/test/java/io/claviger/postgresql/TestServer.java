@@ -1,0 +1,182 @@
+package io.claviger.postgresql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/** A server that {@code lab/database} has started. Without its programs, the test is skipped. */
+final class TestServer implements AutoCloseable {
+    static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private static final Path SCRIPT = Path.of(Files.exists(Path.of("lab")) ? "lab/database" : "../lab/database");
+    private static final int MISSING_PROGRAMS = 3;
+    private static final AtomicInteger SCHEMAS = new AtomicInteger();
+    private static @Nullable TestServer shared;
+
+    private final Path folder;
+    private final int port;
+
+    private TestServer(String kind, Map<String, String> environment) {
+        try {
+            folder = Files.createTempDirectory("claviger-" + kind);
+            run(environment, SCRIPT.toString(), "start", kind, folder.toString());
+            port = Integer.parseInt(Files.readString(folder.resolve("port")).strip());
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    /** Returns the server for all tests that do not disturb it. Each of them installs its own schema. */
+    static synchronized TestServer shared() {
+        if (shared == null) {
+            shared = start();
+            Runtime.getRuntime().addShutdownHook(new Thread(shared::close));
+        }
+        return shared;
+    }
+
+    static TestServer start() {
+        return new TestServer("postgresql", Map.of());
+    }
+
+    static TestServer startNewest() {
+        String programs = System.getenv("NEWEST_POSTGRESQL_BIN");
+        assumeTrue(
+                programs != null, "skipped: NEWEST_POSTGRESQL_BIN does not name the programs of the newest PostgreSQL");
+        return new TestServer("postgresql", Map.of("POSTGRESQL_BIN", programs));
+    }
+
+    TestServer startPgBouncer() {
+        return new TestServer("pgbouncer", Map.of("PRIMARY", folder.toString()));
+    }
+
+    TestServer startStandby() {
+        return new TestServer("standby", Map.of("PRIMARY", folder.toString()));
+    }
+
+    /** Runs a command of {@code lab/database}, such as {@code crash}. */
+    void control(String command) {
+        run(Map.of(), SCRIPT.toString(), command, folder.toString());
+    }
+
+    /** Runs a program of PostgreSQL, such as {@code psql}, on the database. */
+    void client(String program, String... arguments) {
+        List<String> command =
+                new ArrayList<>(List.of(folder.resolve("bin/" + program).toString()));
+        command.addAll(List.of("--dbname", url()));
+        command.addAll(List.of(arguments));
+        run(Map.of(), command.toArray(String[]::new));
+    }
+
+    private static void run(Map<String, String> environment, String... command) {
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().putAll(environment);
+        try {
+            Process process = builder.start();
+            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            int status = process.onExit().join().exitValue();
+            assumeTrue(status != MISSING_PROGRAMS || !command[1].equals("start"), "skipped: " + output);
+            assertThat(status).as(output).isZero();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
+    }
+
+    Path folder() {
+        return folder;
+    }
+
+    int port() {
+        return port;
+    }
+
+    String url() {
+        return "postgresql://test@127.0.0.1:" + port + "/postgres";
+    }
+
+    String jdbcUrl() {
+        return "jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=test";
+    }
+
+    /** Installs a new schema, and returns its name. */
+    String install() {
+        String schema = "locks" + SCHEMAS.incrementAndGet();
+        sql(PostgresSchema.sql(schema));
+        return schema;
+    }
+
+    PostgresConfig.Builder config(String schema) {
+        return config(url(), schema);
+    }
+
+    /** Returns settings with which a pause of the machine ends neither a session nor a request. */
+    static PostgresConfig.Builder config(String url, String schema) {
+        return PostgresConfig.of(url, Map.of()).toBuilder()
+                .schema(schema)
+                .connectTimeout(PATIENCE)
+                .sessionTtl(PATIENCE.multipliedBy(2));
+    }
+
+    Connection connect() throws SQLException {
+        return DriverManager.getConnection(jdbcUrl());
+    }
+
+    /** Runs SQL on a new connection. Returns the first value of its result; empty if there is none. */
+    String sql(String sql) {
+        try (Connection connection = connect()) {
+            return sql(connection, sql);
+        } catch (SQLException failed) {
+            throw new IllegalStateException(failed.getMessage(), failed);
+        }
+    }
+
+    static String sql(Connection connection, String sql) {
+        try (Statement statement = connection.createStatement()) {
+            if (!statement.execute(sql)) {
+                return "";
+            }
+            ResultSet rows = statement.getResultSet();
+            return rows.next() ? String.valueOf(rows.getString(1)) : "";
+        } catch (SQLException failed) {
+            throw new IllegalStateException(failed.getMessage(), failed);
+        }
+    }
+
+    /** Waits until a query returns true. */
+    void await(String query) throws Exception {
+        try (Connection connection = connect()) {
+            await(query, () -> sql(connection, query).equals("t"));
+        }
+    }
+
+    static void await(String what, Callable<Boolean> condition) throws Exception {
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        while (!condition.call()) {
+            assertThat(deadline - System.nanoTime()).as(what).isPositive();
+            LockSupport.parkNanos(10_000_000);
+        }
+    }
+
+    @Override
+    public void close() {
+        control("stop");
+    }
+}
