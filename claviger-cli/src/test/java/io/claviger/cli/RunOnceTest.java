@@ -257,6 +257,7 @@ class RunOnceTest {
                 "job | CLAVIGER_ONCE_PER | CLAVIGER_ONCE_PER is empty",
                 "job | CLAVIGER_ONE_OF | CLAVIGER_ONE_OF is empty",
                 "--once migrate | | is the key of --once",
+                "--once-per nightly | | is the period of --once-per",
                 "--once --no-wait job | | --once needs a value",
                 "--once v1 --once-per day job | | cannot be combined with --once-per",
                 "--once v1 --capacity 1 job | | cannot be combined with --capacity",

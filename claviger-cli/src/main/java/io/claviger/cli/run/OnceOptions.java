@@ -44,10 +44,12 @@ final class OnceOptions {
     @Option(name = "--attempts", label = "3", description = "attempts of all hosts together (then status 121)")
     private Optional<Integer> attempts = Optional.empty();
 
-    /** Explains a missing name if the shell may have dropped an empty key. Returns empty without {@code --once}. */
+    /** Explains a missing name if the shell may have dropped an empty value. Returns empty without these options. */
     Optional<String> missingName() {
         return key.map(taken -> "no lock: " + LockWords.quoted(taken) + " is the key of --once. Is a variable empty?"
-                + " Write both: claviger run --once KEY NAME -- COMMAND");
+                        + " Write both: claviger run --once KEY NAME -- COMMAND")
+                .or(() -> period.map(taken -> "no lock: " + LockWords.quoted(taken) + " is the period of --once-per."
+                        + " Write both: claviger run --once-per day NAME -- COMMAND"));
     }
 
     /**
