@@ -29,8 +29,7 @@ class ServerArchitectureTest {
             "history durable",
             "metrics",
             "sequencer",
-            "net security log",
-            "access");
+            "net security log");
 
     private static final DescribedPredicate<JavaClass> SETTINGS = belongToAnyOf(
             ServerConfig.class,
