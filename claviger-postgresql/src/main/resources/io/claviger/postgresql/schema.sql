@@ -37,6 +37,7 @@ CREATE TABLE setting (
     version       int PRIMARY KEY,
     oldest_client int NOT NULL,                     -- the oldest version whose clients still work with this schema
     pause         interval NOT NULL DEFAULT '30 s', -- after a fail-over. Set it to 0 if replication is synchronous
+    longest_ttl   interval NOT NULL DEFAULT '0',    -- of all sessions so far. The pause is at least this long
     paused_until  timestamptz,
     started       timestamptz,                      -- the start of the server that last used these tables
     tables        oid,                              -- changes when a dump is restored
@@ -161,7 +162,7 @@ BEGIN
         END;
         IF line <> s.lineage AND s.pause > '0' THEN
             -- Confirmed grants and releases may be missing. Begin without sessions, when all holders have stopped (P3).
-            s.paused_until := greatest(s.paused_until, t + s.pause, (SELECT max(until) FROM session));
+            s.paused_until := greatest(s.paused_until, t + s.pause, t + s.longest_ttl, (SELECT max(until) FROM session));
             DELETE FROM session;
         ELSIF line <> s.lineage THEN
             UPDATE claim SET until = greatest(until, later(t, lease)) WHERE session IS NOT NULL AND until IS NOT NULL;
@@ -393,6 +394,8 @@ BEGIN
     IF paused IS NOT NULL THEN
         RETURN -ceil(extract(epoch FROM paused));
     END IF;
+    -- A promoted standby may lack this session, but it knows that earlier ones were as long (P3).
+    UPDATE setting SET longest_ttl = ttl / 1000 * interval '1 microsecond' WHERE nanos(longest_ttl) < ttl / 1000 * 1000;
     n := nextval('counter');
     INSERT INTO session (id, secret, ttl, since, until, started, tables, label, listens)
     VALUES (n, secret, ttl, clock(), later(clock(), ttl), pg_postmaster_start_time(), 'session'::regclass, label,
