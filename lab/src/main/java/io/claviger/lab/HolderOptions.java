@@ -1,7 +1,5 @@
 package io.claviger.lab;
 
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -33,15 +31,6 @@ public record HolderOptions(String at, String name, long leaseMillis) {
 
     /** Returns the command that starts a {@link MortalHolder} with these options. */
     public List<String> command() {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                MortalHolder.class.getName()));
-        command.addAll(List.of(words()));
-        return command;
+        return Load.command(MortalHolder.class, words());
     }
 }

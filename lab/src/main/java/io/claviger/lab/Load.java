@@ -1,6 +1,9 @@
 package io.claviger.lab;
 
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
@@ -31,6 +34,22 @@ public final class Load {
         }
         // Uses exit, because a thread that hangs in the service must not keep the program alive.
         System.exit(status(program, body));
+    }
+
+    /** Returns the command that starts a lab program in a small JVM. */
+    public static List<String> command(Class<?> program, String... words) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx128m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Djava.util.logging.config.file=/dev/null",
+                "-Dslf4j.internal.verbosity=ERROR",
+                "-cp",
+                System.getProperty("java.class.path"),
+                program.getName()));
+        command.addAll(List.of(words));
+        return command;
     }
 
     private static int status(String program, Body body) {

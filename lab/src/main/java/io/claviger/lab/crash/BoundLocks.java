@@ -72,7 +72,7 @@ final class BoundLocks implements AutoCloseable {
         socket.setSoTimeout((int) KEPT.toMillis());
         BufferedReader answers =
                 new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-        String answer = CrashLoad.ask(socket, answers, "lock,name:" + name + options);
+        String answer = ProtocolClients.ask(socket, answers, "lock,name:" + name + options);
         if (!answer.equals("ok")) {
             throw new IOException("the free lock '" + name + "' was answered with " + answer);
         }

@@ -1,7 +1,6 @@
 package io.claviger.lab.crash;
 
 import io.claviger.ClavigerException;
-import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
@@ -19,7 +18,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -56,9 +54,6 @@ public final class CrashRun {
 
     private static final int FLOOD_BYTES = 384 << 10;
 
-    /** Maximum number of violations to print, because all clients may report the same defect again and again. */
-    private static final int MAX_SHOWN = 20;
-
     /** A cluster is replaced by one of the former release in the rounds 5, 30, 55 and so on, and is then upgraded. */
     private static final int UPGRADE_EVERY = 25;
 
@@ -71,9 +66,6 @@ public final class CrashRun {
 
     /** So many writes make the former release store a snapshot. */
     private static final int SNAPSHOT_WRITES = 24;
-
-    /** The history is searched after this many rounds. */
-    private static final int SEARCH_EVERY = 5;
 
     private enum Accident {
         KILL,
@@ -92,9 +84,7 @@ public final class CrashRun {
     }
 
     private final CrashServer server;
-    private final long rounds;
-    private final long minutes;
-    private final long seed;
+    private final Rounds rounds;
     private final Random random;
     private final Optional<Path> release;
 
@@ -108,13 +98,11 @@ public final class CrashRun {
     private long grants;
     private long writes;
 
-    private CrashRun(CrashServer server, Optional<Path> release, long rounds, long minutes, long seed) {
+    private CrashRun(CrashServer server, Optional<Path> release, Rounds rounds) {
         this.server = server;
         this.release = release;
         this.rounds = rounds;
-        this.minutes = minutes;
-        this.seed = seed;
-        random = new Random(seed);
+        random = new Random(rounds.seed());
     }
 
     /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
@@ -130,12 +118,7 @@ public final class CrashRun {
                     path(given.text("disk", "")),
                     path(given.text("faketime", "")),
                     given.number("network", 0, 0, 1) == 1);
-            CrashRun test = new CrashRun(
-                    server,
-                    path(given.text("release", "")),
-                    given.number("rounds", 0, 0, 1_000_000),
-                    given.number("minutes", 0, 0, 100_000),
-                    given.number("seed", System.nanoTime() % 1_000_000, 0, Long.MAX_VALUE));
+            CrashRun test = new CrashRun(server, path(given.text("release", "")), Rounds.of(given));
             given.finish();
             return test::run;
         });
@@ -159,46 +142,33 @@ public final class CrashRun {
         server.preferShortStarts();
         server.start();
         awaitGrant("start");
-        CrashLoad load = new CrashLoad(server, seed);
+        ProtocolClients clients = new ProtocolClients(server, CrashLoad.started(server.uri(), rounds.seed()));
+        CrashLoad load = clients.load();
         long began = System.nanoTime();
         int done = 0;
-        while (goesOn(done, began) && !isBroken(load, done)) {
+        while (rounds.goOn(done, began) && !load.isBroken(done)) {
             done++;
             try {
                 Accident accident = accident(done);
                 if (accident == Accident.UPGRADE) {
-                    finish(load, name -> !name.startsWith(BoundLocks.PREFIX));
+                    finish(clients, name -> !name.startsWith(BoundLocks.PREFIX));
                     if (!load.violations().isEmpty()) {
                         break;
                     }
-                    load = beginWithRelease(load, done);
+                    clients = beginWithRelease(load, done);
+                    load = clients.load();
                 }
-                round(load, accident, done);
+                round(clients, accident, done);
             } catch (IOException | ExecutionException | TimeoutException | ClavigerException | LdlmException failed) {
                 load.violation("round " + done + " ended early: " + failed);
             }
         }
         // After a violation, the remaining locks are not checked, and the data directory stays as it is.
         if (load.violations().isEmpty()) {
-            finish(load, name -> true);
+            finish(clients, name -> true);
         }
-        List<String> violations = load.violations();
-        violations.stream().limit(MAX_SHOWN).forEach(violation -> System.out.println("VIOLATION " + violation));
-        System.out.println(done + " rounds, " + (grants + load.grants()) + " grants, " + (writes + load.writes())
-                + " writes, " + violations.size() + " violations");
-        System.out.println("seed " + seed + "; repeat with: lab/crash run --rounds " + done + " --seed " + seed
-                + (server.isCluster() ? " --nodes " + server.names().size() : ""));
-        return violations.isEmpty();
-    }
-
-    private boolean goesOn(int done, long beganNanos) {
-        return (rounds == 0 || done < rounds)
-                && (minutes == 0 || System.nanoTime() - beganNanos < TimeUnit.MINUTES.toNanos(minutes));
-    }
-
-    private static boolean isBroken(CrashLoad load, int done) {
-        return load.hasSeenViolation()
-                || (done % SEARCH_EVERY == 0 && !load.violations().isEmpty());
+        String options = server.isCluster() ? " --nodes " + server.names().size() : "";
+        return rounds.report(done, grants + load.grants(), writes + load.writes(), load.violations(), options);
     }
 
     private Accident accident(int round) {
@@ -212,8 +182,8 @@ public final class CrashRun {
         return choice.get(random.nextInt(choice.size()));
     }
 
-    /** Replaces the cluster by a new one of the former release, with or without snapshots. Returns its load. */
-    private CrashLoad beginWithRelease(CrashLoad finished, int round) throws IOException, InterruptedException {
+    /** Replaces the cluster by a new one of the former release, with or without snapshots. Returns its clients. */
+    private ProtocolClients beginWithRelease(CrashLoad finished, int round) throws IOException, InterruptedException {
         server.beginAgainWith(release.orElseThrow());
         server.awaitLeader(true, 2 * LIMIT_SECONDS);
         if (random.nextBoolean()) {
@@ -223,12 +193,12 @@ public final class CrashRun {
                 }
             }
         }
-        CrashLoad load = new CrashLoad(server, seed + round);
+        ProtocolClients clients = new ProtocolClients(server, CrashLoad.started(server.uri(), rounds.seed() + round));
         grants += finished.grants();
         writes += finished.writes();
         // The load must have written something, and the nodes look for a due snapshot once a second.
         Thread.sleep(1_500);
-        return load;
+        return clients;
     }
 
     private static boolean canTrace() throws InterruptedException {
@@ -252,13 +222,14 @@ public final class CrashRun {
 
     // ------------------------------------------------------------------------------------------ a round
 
-    private void round(CrashLoad load, Accident accident, int number)
+    private void round(ProtocolClients clients, Accident accident, int number)
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        load.begin(number);
+        CrashLoad load = clients.load();
+        clients.begin(number);
         // The former release does not keep such locks over a failover.
         Optional<BoundLocks> bound =
                 accident == Accident.UPGRADE ? Optional.empty() : Optional.of(acquireAtLeader(number));
-        bound.ifPresent(load::contendFor);
+        bound.ifPresent(clients::contendFor);
         try (LockClient client = LockClient.connect(server.uri())) {
             KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
             KeptLock awaited = new KeptLock(load, client, "awaited-" + number, CrashLoad.LEASE);
@@ -458,7 +429,7 @@ public final class CrashRun {
                 BufferedReader answers =
                         new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))) {
             String held = says.readLine();
-            String granted = CrashLoad.ask(socket, answers, "lock,name:" + name + "-text");
+            String granted = ProtocolClients.ask(socket, answers, "lock,name:" + name + "-text");
             if (held == null || !granted.equals("ok")) {
                 throw new IOException("the clients that should die got no locks: " + held + ", " + granted);
             }
@@ -499,44 +470,14 @@ public final class CrashRun {
     }
 
     private void awaitGrant(String name, long seconds) throws IOException, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        String last = "it is taken";
-        while (System.nanoTime() - end < 0) {
-            if (!server.isAlive()) {
-                throw new IOException("the server has ended by itself");
-            }
-            try (LockClient client = LockClient.connect(server.uri())) {
-                Optional<Lease> lease = client.lock(name).tryAcquire();
-                if (lease.isPresent()) {
-                    lease.get().release();
-                    return;
-                }
-            } catch (ClavigerException unavailable) {
-                last = unavailable.toString();
-            }
-            Thread.sleep(50);
-        }
-        throw new IOException("L1: the free lock '" + name + "' was not granted for " + seconds + " s: " + last);
+        FreeLock.awaitGrant(server.uri(), name, seconds, server::isAlive);
     }
 
     /** Stops the load, and checks that no locks with certain names remain after all clients have closed (S9, L3). */
-    private void finish(CrashLoad load, Predicate<String> names) throws IOException, InterruptedException {
-        load.stop();
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(KEPT_LIMIT_SECONDS);
-        List<String> left = new ArrayList<>();
+    private void finish(ProtocolClients clients, Predicate<String> names) throws IOException, InterruptedException {
+        clients.stop();
         try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
-            do {
-                Thread.sleep(100);
-                left.clear();
-                admin.forEachLock("", lock -> {
-                    if (names.test(lock.name())) {
-                        left.add(lock.toString());
-                    }
-                });
-            } while (!left.isEmpty() && System.nanoTime() - end < 0);
-        }
-        if (!left.isEmpty()) {
-            load.violation("L3: locks stay although all clients have closed: " + left);
+            clients.load().checkNoLocksStay(admin, names, KEPT_LIMIT_SECONDS);
         }
     }
 }
