@@ -1,0 +1,127 @@
+package io.claviger.lab.crash;
+
+import io.claviger.Lease;
+import io.claviger.lab.Arguments;
+import io.claviger.lab.Load;
+import io.claviger.lab.Signals;
+import io.claviger.testkit.HistoryChecker.Grant;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A client in a process of its own, so that it can be paused and killed at any instruction. It competes for the locks of the load, and
+ * always holds one further lock. Its grants go into the history of the load: on Linux, all processes have the same monotonic clock.
+ */
+final class CrashClient implements AutoCloseable {
+    private static final String USAGE = "CrashClient at=URI name=N seed=N";
+    private static final String HELD = "held";
+    private static final String GRANT = "grant";
+
+    private final CrashLoad load;
+    private final String name;
+    private final Process process;
+    private volatile CountDownLatch held = new CountDownLatch(1);
+
+    /** Starts the process, which will hold the lock {@code name}. */
+    CrashClient(CrashLoad load, String uri, String name, long seed) throws IOException {
+        this.load = load;
+        this.name = name;
+        process = new ProcessBuilder(Load.command(CrashClient.class, "at=" + uri, "name=" + name, "seed=" + seed))
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        Thread reader = new Thread(this::read, name);
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    /** Returns the lock that this client holds. */
+    String lock() {
+        return name;
+    }
+
+    /** Waits until the client holds its lock: for the first time, or again after {@link #pause}. */
+    void awaitHolding() throws IOException, InterruptedException {
+        if (!held.await(2 * CrashRun.LIMIT_SECONDS, TimeUnit.SECONDS)) {
+            throw new IOException("L1: a client process was not granted the free lock '" + name + "'");
+        }
+    }
+
+    void pause() throws IOException, InterruptedException {
+        Signals.send("STOP", process);
+        held = new CountDownLatch(1);
+    }
+
+    void resume() throws IOException, InterruptedException {
+        Signals.send("CONT", process);
+    }
+
+    /** Kills the process. */
+    @Override
+    public void close() {
+        // Process.destroyForcibly would also close the stream, and drop the last grants.
+        process.toHandle().destroyForcibly();
+        process.onExit().join();
+    }
+
+    private void read() {
+        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                if (line.equals(HELD)) {
+                    held.countDown();
+                } else if (line.startsWith(GRANT)) {
+                    load.add(grant(line.split(" ", -1)));
+                } else {
+                    load.violation(line);
+                }
+            }
+        } catch (IOException failed) {
+            load.violation("the output of a client process cannot be read: " + failed);
+        }
+    }
+
+    private static Grant grant(String[] words) {
+        long[] numbers = List.of(words).subList(2, words.length).stream()
+                .mapToLong(Long::parseLong)
+                .toArray();
+        return new Grant(words[1], 1, (int) numbers[0], numbers[1], numbers[2], numbers[3], numbers[3], numbers[4]);
+    }
+
+    // ------------------------------------------------------------------------------------------ the process
+
+    /** Runs the client until it is killed, or its input ends. */
+    public static void main(String[] words) {
+        Load.main("CrashClient", USAGE, () -> {
+            Arguments given = new Arguments(words);
+            String uri = given.text("at");
+            String name = given.text("name");
+            long seed = given.number("seed", 0, 0, Long.MAX_VALUE);
+            given.finish();
+            return () -> {
+                CrashLoad load = new CrashLoad(uri, seed, CrashClient::print, System.out::println);
+                load.startLocks();
+                load.start("holder of " + name, random -> hold(load, name));
+                return System.in.read() < 0;
+            };
+        });
+    }
+
+    /** Holds a lock for as long as its lease says that it is valid. */
+    private static void hold(CrashLoad load, String name) throws InterruptedException {
+        long asked = System.nanoTime();
+        try (Lease lease = load.client().lock(name).acquire()) {
+            long granted = System.nanoTime();
+            System.out.println(HELD);
+            long sure = CrashLoad.hold(lease, granted, Long.MAX_VALUE);
+            load.add(new Grant(name, 1, 1, lease.token().value(), asked, granted, granted, sure));
+        }
+    }
+
+    private static void print(Grant grant) {
+        System.out.println(GRANT + " " + grant.name() + " " + grant.capacity() + " " + grant.token() + " "
+                + grant.askedNanos() + " " + grant.grantedNanos() + " " + grant.endedNanos());
+    }
+}

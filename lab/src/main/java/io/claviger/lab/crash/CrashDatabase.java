@@ -1,0 +1,140 @@
+package io.claviger.lab.crash;
+
+import io.claviger.postgresql.PostgresSchema;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A PostgreSQL server that can crash and fail over. The primary always has the same address. The servers are in the folders
+ * {@code database-N}, and {@code lab/crash} ends them.
+ */
+final class CrashDatabase {
+    private static final String SCRIPT = "lab/database";
+
+    private final Path folder;
+    private final InetSocketAddress address;
+    private int primary;
+
+    /** Starts the server, and installs the schema with this pause after a fail-over. */
+    CrashDatabase(Path folder, long pauseSeconds) throws IOException, InterruptedException {
+        this.folder = folder;
+        run(SCRIPT, "start", "postgresql", server(primary).toString());
+        address = addressOf(primary);
+        sql(address, PostgresSchema.sql());
+        sql(address, "UPDATE claviger.setting SET pause = '" + pauseSeconds + " s'");
+    }
+
+    /** Returns the URL of the database at an address. Further options can follow with {@code &}. */
+    static String uri(InetSocketAddress at) {
+        return "jdbc:postgresql://127.0.0.1:" + at.getPort() + "/postgres?user=test";
+    }
+
+    InetSocketAddress address() {
+        return address;
+    }
+
+    /** Makes the server recover from its log, and returns a description. It may not be ready afterwards. */
+    String crash(Random details) throws IOException, InterruptedException {
+        if (details.nextBoolean()) {
+            int millis = details.nextInt(1_000);
+            run(SCRIPT, "crash", server(primary).toString());
+            Thread.sleep(millis);
+            run(SCRIPT, "restart", server(primary).toString());
+            return "the database ended without a checkpoint, and was started after " + millis + " ms";
+        }
+        // PostgreSQL then ends its other processes and recovers, but keeps its start time. So the schema notices no
+        // restart.
+        String writer = sql(address, "SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'")
+                .orElseThrow(() -> new IOException("the database has no process that writes its log"));
+        run("kill", "-KILL", writer);
+        long end = limit();
+        while (ProcessHandle.of(Long.parseLong(writer)).isPresent()) {
+            pauseBefore(end, "the killed process stays");
+        }
+        return "kill -9 of a process of the database";
+    }
+
+    /** Starts a standby, and ends its replication. It lacks everything that is committed after this call. */
+    void makeStandby() throws IOException, InterruptedException {
+        Path standby = server(primary + 1);
+        run("env", "PRIMARY=" + server(primary), SCRIPT, "start", "standby", standby.toString());
+        // Its link leads to that of the primary, and Linux follows only 40 links in a row.
+        Path programs = standby.resolve("bin").toRealPath();
+        Files.delete(standby.resolve("bin"));
+        Files.createSymbolicLink(standby.resolve("bin"), programs);
+
+        InetSocketAddress at = addressOf(primary + 1);
+        sql(at, "ALTER SYSTEM SET primary_conninfo = ''");
+        sql(at, "SELECT pg_reload_conf()");
+        long end = limit();
+        while (sql(at, "SELECT pid FROM pg_stat_wal_receiver").isPresent()) {
+            pauseBefore(end, "the standby does not end its replication");
+        }
+    }
+
+    /** Crashes the primary, moves the standby to its address, and promotes it. Until then, the clients find a read-only server. */
+    void failOver() throws IOException, InterruptedException {
+        Path old = server(primary);
+        Path standby = server(++primary);
+        run(SCRIPT, "crash", old.toString());
+        Files.writeString(standby.resolve("port"), address.getPort() + "\n");
+        run(SCRIPT, "restart", standby.toString());
+        run(SCRIPT, "promote", standby.toString());
+        run("rm", "-r", old.resolve("data").toString());
+    }
+
+    private Path server(int number) {
+        return folder.resolve("database-" + number);
+    }
+
+    private InetSocketAddress addressOf(int number) throws IOException {
+        String port = Files.readString(server(number).resolve("port")).strip();
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), Integer.parseInt(port));
+    }
+
+    private static long limit() {
+        return System.nanoTime() + TimeUnit.SECONDS.toNanos(CrashRun.LIMIT_SECONDS);
+    }
+
+    private static void pauseBefore(long endNanos, String failure) throws IOException, InterruptedException {
+        if (System.nanoTime() - endNanos > 0) {
+            throw new IOException(failure);
+        }
+        Thread.sleep(10);
+    }
+
+    /** Runs a statement, and returns the first value of its result. */
+    private static Optional<String> sql(InetSocketAddress at, String sql) throws IOException {
+        try (Connection connection = DriverManager.getConnection(uri(at));
+                Statement statement = connection.createStatement()) {
+            if (!statement.execute(sql)) {
+                return Optional.empty();
+            }
+            try (ResultSet rows = statement.getResultSet()) {
+                return rows.next() ? Optional.of(rows.getString(1)) : Optional.empty();
+            }
+        } catch (SQLException failed) {
+            throw new IOException("the database has not run a statement: " + failed, failed);
+        }
+    }
+
+    private static void run(String... command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (process.waitFor() != 0) {
+            throw new IOException(String.join(" ", command) + " failed: " + output.strip());
+        }
+    }
+}

@@ -1,0 +1,271 @@
+package io.claviger.lab.crash;
+
+import io.claviger.ClavigerException;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.lab.Arguments;
+import io.claviger.lab.Load;
+import io.claviger.postgresql.PostgresConfig;
+import io.claviger.testkit.FaultProxy;
+import io.claviger.testkit.FaultProxy.Direction;
+import io.claviger.testkit.FaultProxy.Ending;
+import io.claviger.testkit.HistoryChecker.Grant;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/** Disturbs a PostgreSQL database and its clients, and checks that they keep the rules of {@code docs/SPEC.md}. */
+public final class DatabaseRun {
+    private static final String USAGE = "DatabaseRun folder=DIR [rounds=0] [minutes=0] (0 = no limit) [seed=N]"
+            + " [pause=N] (seconds after a fail-over)";
+
+    /** The time to live of the sessions in this process. It is also the shortest safe pause after a fail-over. */
+    private static final int SESSION_SECONDS = 9;
+
+    /** The time to live of the client that is paused or killed. */
+    private static final int MORTAL_SESSION_SECONDS = 3;
+
+    /** A session survives an outage of this length. Its heartbeats are 3 s apart, and it needs time to reconnect. */
+    private static final long HARMLESS_MILLIS = 4_000;
+
+    private static final int CUTS = 12;
+
+    private enum Accident {
+        CLIENT_DEATH,
+        CLIENT_PAUSE,
+        CUT,
+        SILENCE,
+        CRASH,
+        FAIL_OVER
+    }
+
+    private final CrashDatabase database;
+    private final FaultProxy proxy;
+    private final long seed;
+    private final Random random;
+    private final CrashLoad load;
+
+    /** The accidents of the next rounds. Each kind happens once before any is repeated. */
+    private final List<Accident> planned = new ArrayList<>();
+
+    private CrashClient mortal;
+
+    private DatabaseRun(CrashDatabase database, FaultProxy proxy, long seed) throws IOException {
+        this.database = database;
+        this.proxy = proxy;
+        this.seed = seed;
+        random = new Random(seed);
+        load = CrashLoad.started(uri(SESSION_SECONDS), seed);
+        mortal = startMortal(0);
+    }
+
+    /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
+    public static void main(String[] words) {
+        Load.main("DatabaseRun", USAGE, () -> {
+            Arguments given = new Arguments(words);
+            Path folder = Path.of(given.text("folder"));
+            Rounds rounds = Rounds.of(given);
+            long pause = given.number("pause", SESSION_SECONDS, 0, CrashRun.LIMIT_SECONDS / 2);
+            given.finish();
+            return () -> {
+                CrashDatabase database = new CrashDatabase(folder, pause);
+                try (FaultProxy proxy = FaultProxy.to(database.address())) {
+                    String options = " --postgresql" + (pause == SESSION_SECONDS ? "" : " --pause " + pause);
+                    return new DatabaseRun(database, proxy, rounds.seed()).run(rounds, options);
+                }
+            };
+        });
+    }
+
+    private String uri(int sessionSeconds) {
+        return CrashDatabase.uri(proxy.address()) + "&session-ttl=" + sessionSeconds + "s";
+    }
+
+    private CrashClient startMortal(int round) throws IOException {
+        return new CrashClient(load, uri(MORTAL_SESSION_SECONDS), "mortal-" + round, seed + round + 1);
+    }
+
+    private boolean run(Rounds rounds, String options) throws InterruptedException {
+        long began = System.nanoTime();
+        int done = 0;
+        try {
+            while (rounds.goOn(done, began) && !load.isBroken(done)) {
+                round(++done);
+            }
+        } catch (IOException | ClavigerException failed) {
+            load.violation("round " + done + " ended early: " + failed);
+        } finally {
+            mortal.close();
+        }
+        if (load.violations().isEmpty()) {
+            load.stop();
+            try (RemoteAdmin admin = admin()) {
+                load.checkNoLocksStay(admin, name -> true, CrashRun.LIMIT_SECONDS);
+            }
+        }
+        return rounds.report(done, load.grants(), load.writes(), load.violations(), options);
+    }
+
+    private RemoteAdmin admin() {
+        return PostgresConfig.of(uri(SESSION_SECONDS)).connectAdmin();
+    }
+
+    private void round(int number) throws IOException, InterruptedException {
+        if (planned.isEmpty()) {
+            planned.addAll(List.of(Accident.values()));
+            Collections.shuffle(planned, random);
+        }
+        Accident accident = planned.remove(0);
+        load.begin(number);
+        mortal.awaitHolding();
+        if (accident == Accident.FAIL_OVER) {
+            // The standby gets nothing from here on: neither the following session, nor its grants.
+            database.makeStandby();
+        }
+        try (LockClient client = LockClient.connect(uri(SESSION_SECONDS))) {
+            KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
+            KeptLock awaited = new KeptLock(load, client, "awaited-" + number, CrashLoad.LEASE);
+            try (RemoteAdmin admin = admin()) {
+                awaited.addWaiter(admin);
+                awaited.addWaiter(admin);
+            }
+            long began = System.nanoTime();
+            String details = happen(accident, number);
+            awaitGrant("free-" + number);
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+            System.out.printf(
+                    Locale.ROOT, "round %d: %s; a free lock was granted after %.1f s%n", number, details, millis / 1e3);
+            boolean harmless = switch (accident) {
+                case CLIENT_DEATH, CLIENT_PAUSE -> true;
+                case CUT, SILENCE, CRASH -> millis <= HARMLESS_MILLIS;
+                case FAIL_OVER -> false;
+            };
+            try (LockClient fresh = LockClient.connect(uri(SESSION_SECONDS))) {
+                load.checkRecords(fresh);
+                alone.check(fresh, harmless);
+                awaited.check(fresh, harmless);
+            }
+            load.checkProgress();
+            List<String> losses = load.takeLosses();
+            if (harmless && !losses.isEmpty()) {
+                load.violation("S6: clients lost locks although the outage was short: " + losses);
+            }
+        }
+    }
+
+    /** Causes an accident and returns its description. The database is running afterwards, but may not be ready. */
+    private String happen(Accident accident, int number) throws IOException, InterruptedException {
+        Random details = new Random(random.nextLong());
+        return switch (accident) {
+            case CLIENT_DEATH -> killClient(number);
+            case CLIENT_PAUSE -> pauseClient(details);
+            case CUT -> cut(details);
+            case SILENCE -> silence(details);
+            case CRASH -> database.crash(details);
+            case FAIL_OVER -> failOver(number, details);
+        };
+    }
+
+    private String killClient(int number) throws IOException, InterruptedException {
+        String name = mortal.lock();
+        mortal.close();
+        mortal = startMortal(number);
+        awaitGrant(name);
+        return "kill -9 of a busy client";
+    }
+
+    /** Takes the lock of a paused client, and holds it while that client wakes up. */
+    private String pauseClient(Random details) throws IOException, InterruptedException {
+        long asked = System.nanoTime();
+        mortal.pause();
+        try (LockClient client = LockClient.connect(uri(SESSION_SECONDS))) {
+            Lease lease = client.lock(mortal.lock())
+                    .acquire(Duration.ofSeconds(CrashRun.LIMIT_SECONDS))
+                    .orElseThrow(() -> new IOException("L3: the lock of a paused client stays"));
+            long granted = System.nanoTime();
+            // The client may have stopped in the middle of a call. That must not block the others.
+            load.checkProgress();
+            Thread.sleep(details.nextInt(500));
+            mortal.resume();
+            long paused = System.nanoTime() - asked;
+            long sure =
+                    CrashLoad.hold(lease, granted, System.nanoTime() - granted + TimeUnit.MILLISECONDS.toNanos(300));
+            load.add(new Grant(lease.name(), 1, 1, lease.token().value(), asked, granted, granted, sure));
+            return "SIGSTOP of a busy client for " + TimeUnit.NANOSECONDS.toMillis(paused) + " ms";
+        }
+    }
+
+    private String cut(Random details) throws InterruptedException {
+        for (int i = 0; i < CUTS; i++) {
+            Ending ending = details.nextBoolean() ? Ending.FIN : Ending.RST;
+            if (details.nextInt(CUTS) == 0) {
+                proxy.cut(ending);
+            } else {
+                proxy.cutAfter(direction(details), details.nextInt(3_000), ending);
+            }
+            Thread.sleep(details.nextInt(200));
+        }
+        proxy.heal();
+        return CUTS + " cuts of connections, most of them in the middle of a call or of its answer";
+    }
+
+    private String silence(Random details) throws InterruptedException {
+        Direction direction = direction(details);
+        boolean drops = details.nextBoolean();
+        // The longer ones outlast the session of the client process.
+        int millis = 500 + details.nextInt(1_000 * MORTAL_SESSION_SECONDS + 500);
+        if (drops) {
+            proxy.blackHole(direction);
+        } else {
+            proxy.hold(direction);
+        }
+        Thread.sleep(millis);
+        proxy.heal();
+        return "the network " + (drops ? "dropped" : "held back") + " all bytes "
+                + (direction == Direction.TO_SERVER ? "to" : "from") + " the database for " + millis + " ms";
+    }
+
+    private static Direction direction(Random details) {
+        return details.nextBoolean() ? Direction.TO_SERVER : Direction.TO_CLIENT;
+    }
+
+    /**
+     * Promotes the standby. One holder cannot reach it, and so relies on its validity alone: a client that reconnects would learn of its
+     * loss at once.
+     */
+    private String failOver(int number, Random details) throws IOException, InterruptedException {
+        try (FaultProxy lonely = FaultProxy.to(database.address());
+                LockClient holder = LockClient.connect(
+                        CrashDatabase.uri(lonely.address()) + "&session-ttl=" + SESSION_SECONDS + "s")) {
+            Thread.sleep(details.nextInt(1_000));
+            Lease unknown = holder.lock("unreplicated-" + number).acquire();
+            lonely.blackHole(Direction.TO_SERVER);
+            load.expectLostWrites();
+            database.failOver();
+            long token = awaitGrant(unknown.name());
+            if (unknown.isValid()) {
+                load.violation("P3: '" + unknown.name() + "' was granted to another client after a fail-over,"
+                        + " while its holder had a valid lease");
+            }
+            if (token <= unknown.token().value()) {
+                load.violation("P1: the token " + token + " followed " + unknown.token());
+            }
+            lonely.heal();
+        }
+        load.beginNewRecords();
+        return "a crash of the primary, and promotion of a standby that lacks the last grants";
+    }
+
+    /** Waits until a new client is granted a lock that no live client holds, and returns the token. */
+    private long awaitGrant(String name) throws IOException, InterruptedException {
+        return FreeLock.awaitGrant(uri(SESSION_SECONDS), name, CrashRun.LIMIT_SECONDS, () -> true);
+    }
+}
