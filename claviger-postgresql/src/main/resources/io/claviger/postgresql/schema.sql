@@ -760,7 +760,7 @@ END LOOP;
 -- The tables are often empty when PostgreSQL makes a plan, and large when it uses the plan. So demand index scans.
 FOREACH routine IN ARRAY '{exchange, holders, records, sweep, unlock}'::text[] LOOP
     EXECUTE format('ALTER FUNCTION %I SET plan_cache_mode = force_generic_plan SET enable_seqscan = off'
-                   ' SET enable_bitmapscan = off', routine);
+                   || ' SET enable_bitmapscan = off', routine);
 END LOOP;
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA "claviger" FROM PUBLIC;
 GRANT EXECUTE ON ALL PROCEDURES IN SCHEMA "claviger" TO PUBLIC;
