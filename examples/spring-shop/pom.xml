@@ -37,6 +37,11 @@
       <artifactId>claviger-spring-boot-starter</artifactId>
     </dependency>
     <dependency>
+      <!-- Without claviger.url, the locks are in the application's database. -->
+      <groupId>io.claviger</groupId>
+      <artifactId>claviger-postgresql</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-jdbc</artifactId>
     </dependency>

@@ -39,6 +39,12 @@ public class Application {
             return CurrentLeases.get().get(0).name();
         }
 
+        @Locked(value = "once", once = "v1")
+        @Transactional
+        public String once(String result) {
+            return result;
+        }
+
         @Locked("future")
         public CompletableFuture<Boolean> future(CompletableFuture<Boolean> work) {
             return work;
@@ -113,6 +119,7 @@ public class Application {
             check(isHeld(other, "eu/[7, 8]"), "a lock lasts until the commit");
         });
         check(!isHeld(other, "eu/[7, 8]"), "a lock is released after the commit");
+        check(jobs.once("first").equals(jobs.once("second")), "a job succeeds once");
         CompletableFuture<Boolean> work = new CompletableFuture<>();
         CompletableFuture<Boolean> result = jobs.future(work);
         work.complete(isHeld(other, "future"));

@@ -7,7 +7,6 @@ import io.claviger.internal.StrayCharacters;
 import io.claviger.shedlock.ClavigerLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -19,6 +18,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
@@ -38,6 +38,7 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration
 @EnableConfigurationProperties(ClavigerProperties.class)
 class ClavigerAutoConfiguration {
+    static final String CLIENT = "lockClient";
 
     @Bean
     static FenceProperty clavigerFenceProperty(Environment environment) {
@@ -74,19 +75,43 @@ class ClavigerAutoConfiguration {
             return new OwnLocks();
         }
 
-        /** Never lazy: the first lock may be needed at shutdown, when Spring creates no beans. */
-        @Bean
+        /** Opens the client after the migrations, which may install its schema. */
+        @Bean(CLIENT)
         @Lazy(false)
-        LockClient lockClient(
-                ClavigerProperties settings, @Value("${spring.application.name:}") String program, OwnLocks locks) {
+        @Conditional(DatabaseMode.On.class)
+        @DependsOnDatabaseInitialization
+        LockClient lockClientOfDatabase(
+                ClavigerProperties settings, ConfigurableApplicationContext context, OwnLocks locks) {
+            Environment environment = context.getEnvironment();
+            String url = DatabaseMode.url(environment, context.getClassLoader()).orElseThrow();
+            return DatabaseClient.open(url, settings.password(), program(environment), context.getBeanFactory())
+                    .withListener(locks);
+        }
+
+        /** Never lazy: the first lock may be needed at shutdown, when Spring creates no beans. */
+        @Bean(CLIENT)
+        @Lazy(false)
+        @Conditional(DatabaseMode.Off.class)
+        LockClient lockClient(ClavigerProperties settings, Environment environment, OwnLocks locks) {
             try {
-                return open(settings, program.isBlank() ? "application" : program)
-                        .withListener(locks);
+                return open(settings, program(environment)).withListener(locks);
             } catch (IllegalArgumentException wrong) {
                 throw new SettingException(
-                        "'claviger.url=" + settings.url() + "' cannot be used: " + wrong.getMessage(),
-                        "Correct 'claviger.url' or 'claviger.password'.");
+                        problem(settings.url(), wrong), "Correct 'claviger.url' or 'claviger.password'.");
             }
+        }
+
+        /** The URL of a database with a misspelled scheme may have a password, and the exception may quote it. */
+        private static String problem(String url, IllegalArgumentException wrong) {
+            return url.matches("(?is).*(//.*:.*@|password=).*")
+                    ? "'claviger.url' cannot be used. Only the URL of a database can contain a password, and it begins"
+                            + " with postgresql:// or jdbc:postgresql://"
+                    : "'claviger.url=" + url + "' cannot be used: " + wrong.getMessage();
+        }
+
+        private static String program(Environment environment) {
+            String name = environment.getProperty("spring.application.name", "");
+            return name.isBlank() ? "application" : name;
         }
 
         private static LockClient open(ClavigerProperties settings, String program) {

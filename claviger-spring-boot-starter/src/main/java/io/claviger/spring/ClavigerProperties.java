@@ -8,8 +8,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * The settings of the locks. A misspelled property stops the application. An empty property counts as not set.
  *
- * @param url the address of the locks, such as claviger://lock1?ca=ca.pem, dynamodb:TABLE, or local: for tests
- * @param password the password of the server
+ * @param url the address of the locks, such as claviger://lock1?ca=ca.pem, jdbc:postgresql://db/shop,
+ *     dynamodb:TABLE, or local: for tests. With claviger-postgresql, the default is the application's DataSource
+ * @param password the password of the server, or of the database in the URL
  * @param fence whether the databases of the application refuse the transactions of earlier lock holders. This needs
  *     claviger-fence
  */

@@ -2,6 +2,7 @@ package io.claviger.examples.shop;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.claviger.postgresql.PostgresSchema;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import java.io.BufferedReader;
@@ -21,40 +22,59 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.h2.tools.Server;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.jdbc.datasource.init.ScriptUtils;
 
 /**
- * Starts a lock server, a database and two instances of the shop, and kills the instance that writes the report. The
- * other instance takes over.
+ * Starts two instances of the shop, and kills the instance that writes the report. The other instance takes over.
  */
 final class TwoInstances {
+    static final String EXPECTED = "charges: 1, pages: 10, different pages: 10, written by 2 instances";
+
     private static final int PATIENCE_SECONDS = 60;
 
     private final BlockingQueue<String> output = new LinkedBlockingQueue<>();
 
-    /** Prints what happens. */
+    /** Prints what happens. The optional argument is the JDBC URL of an empty PostgreSQL database. */
     public static void main(String[] args) throws Exception {
         ((Logger) LoggerFactory.getLogger("io.claviger")).setLevel(Level.OFF); // the log of the server
-        System.out.println(new TwoInstances().run());
-        System.exit(0); // The database leaves a thread behind.
+        ((Logger) LoggerFactory.getLogger("org.springframework")).setLevel(Level.WARN);
+        TwoInstances shop = new TwoInstances();
+        String result = args.length == 0 ? shop.withServer() : shop.withPostgres(args[0]);
+        System.out.println(result);
+        System.exit(result.equals(EXPECTED) ? 0 : 1); // H2 leaves a thread behind.
     }
 
-    /** Returns how many charges and pages there are in the end. */
-    String run() throws Exception {
+    /** Keeps the data in H2, and the locks in a server. Returns how many charges and pages there are in the end. */
+    String withServer() throws Exception {
         Server database =
                 Server.createTcpServer("-tcpPort", "0", "-ifNotExists").start();
-        String url = "jdbc:h2:tcp://localhost:" + database.getPort() + "/mem:shop;DB_CLOSE_DELAY=-1";
-        try (ClavigerServer locks = ClavigerServer.start(ServerConfig.builder()
-                        .textPort(0)
-                        .grpcPort(ServerConfig.OFF)
-                        .build());
-                Connection connection = DriverManager.getConnection(url);
+        try (ClavigerServer locks = ClavigerServer.start(
+                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build())) {
+            return run(
+                    "jdbc:h2:tcp://localhost:" + database.getPort() + "/mem:shop;DB_CLOSE_DELAY=-1",
+                    "claviger://localhost:" + locks.fronts().get(0).address().getPort());
+        } finally {
+            database.stop();
+        }
+    }
+
+    /** Keeps the data and the locks in one database. */
+    private String withPostgres(String url) throws Exception {
+        try (Connection connection = DriverManager.getConnection(url);
                 Statement statement = connection.createStatement()) {
-            statement.execute("RUNSCRIPT FROM 'classpath:schema.sql'");
-            int port = locks.fronts().get(0).address().getPort();
+            statement.execute(PostgresSchema.sql());
+        }
+        return run(url, "datasource:");
+    }
+
+    private String run(String url, String locks) throws Exception {
+        try (Connection connection = DriverManager.getConnection(url);
+                Statement statement = connection.createStatement()) {
+            ScriptUtils.executeSqlScript(connection, new ClassPathResource("schema.sql"));
             // A short session, so that the locks of a killed instance are free after 2 s instead of 15 s.
-            List<String> settings = List.of(
-                    "--spring.datasource.url=" + url,
-                    "--claviger.url=claviger://localhost:" + port + "?session-ttl=2s");
+            List<String> settings =
+                    List.of("--spring.datasource.url=" + url, "--claviger.url=" + locks + "?session-ttl=2s");
             say("starting two instances of the shop: a and b");
             Map<String, Process> instances = Map.of("a", start("a", settings), "b", start("b", settings));
             try {
@@ -66,8 +86,6 @@ final class TwoInstances {
             } finally {
                 instances.values().forEach(Process::destroyForcibly);
             }
-        } finally {
-            database.stop();
         }
     }
 

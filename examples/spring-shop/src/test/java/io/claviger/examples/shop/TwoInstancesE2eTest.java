@@ -11,7 +11,6 @@ class TwoInstancesE2eTest {
     @Test
     @Timeout(180)
     void theOtherInstanceTakesOver() throws Exception {
-        assertThat(new TwoInstances().run())
-                .isEqualTo("charges: 1, pages: 10, different pages: 10, written by 2 instances");
+        assertThat(new TwoInstances().withServer()).isEqualTo(TwoInstances.EXPECTED);
     }
 }

@@ -1,0 +1,78 @@
+package io.claviger.spring;
+
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.UnavailableException;
+import io.claviger.internal.Passwords;
+import io.claviger.postgresql.PostgresConfig;
+import io.claviger.spi.AddressOptions;
+import java.util.List;
+import javax.sql.DataSource;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/** Opens a client whose locks are in PostgreSQL. Used only if claviger-postgresql is on the class path. */
+final class DatabaseClient {
+    private static final Log LOG = LogFactory.getLog(DatabaseClient.class);
+    private static final List<String> OPTIONS =
+            List.of("session-ttl", "connect-timeout", "label", "lazy", "schema", "listen");
+
+    private DatabaseClient() {}
+
+    /**
+     * Connects to the database of a URL, or to that of a data source. No message quotes the URL, which may have a
+     * password.
+     *
+     * @throws SettingException if a setting is not allowed, or if the database refuses the client
+     */
+    static LockClient open(
+            String url, @Nullable String password, String program, ConfigurableListableBeanFactory beans) {
+        try {
+            PostgresConfig.Builder config = url.startsWith(DatabaseMode.DATA_SOURCE)
+                    ? ofDataSource(url.substring(DatabaseMode.DATA_SOURCE.length()), beans)
+                    : PostgresConfig.of(url).toBuilder();
+            if (password != null) {
+                config.password(Passwords.parse(password));
+            }
+            return connect(config.program(program));
+        } catch (IllegalArgumentException wrong) {
+            throw new SettingException(
+                    "The settings of the locks cannot be used: " + wrong.getMessage(),
+                    "Correct 'claviger.url' or 'claviger.password'.");
+        } catch (RejectedException refused) {
+            throw new SettingException(
+                    "The locks cannot be kept in the database: " + refused.getMessage(),
+                    "Prepare the database, for example with a migration, or set 'claviger.url' to another address.");
+        }
+    }
+
+    /** Reads {@code BEAN?OPTION=VALUE}, in which both parts are optional. */
+    private static PostgresConfig.Builder ofDataSource(String address, ConfigurableListableBeanFactory beans) {
+        String[] beanAndQuery = address.split("\\?", 2);
+        AddressOptions options = beanAndQuery.length == 1
+                ? AddressOptions.none()
+                : AddressOptions.parse(beanAndQuery[1], "a data source", OPTIONS);
+        int connections = options.flag("listen").orElse(true) ? 2 : 1;
+        DataSource pool = ApplicationDataSource.find(beanAndQuery[0], connections, beans);
+        PostgresConfig.Builder config = PostgresConfig.of(pool).toBuilder();
+        options.duration("session-ttl").ifPresent(config::sessionTtl);
+        options.duration("connect-timeout").ifPresent(config::connectTimeout);
+        options.text("label").ifPresent(config::label);
+        options.flag("lazy").ifPresent(config::lazy);
+        options.exactText("schema").ifPresent(config::schema);
+        options.flag("listen").ifPresent(config::listen);
+        return config;
+    }
+
+    /** Connects now, so that a refusal stops the start. An outage or the pause after a fail-over does not stop it. */
+    private static LockClient connect(PostgresConfig.Builder config) {
+        try {
+            return config.build().connect();
+        } catch (UnavailableException outage) {
+            LOG.warn("Calls that need a lock fail until the database is available: " + outage.getMessage());
+            return config.lazy(true).build().connect();
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.LockClient;
+import java.util.Map;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.NestedExceptionUtils;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
+
+/** A database that cannot keep the locks stops the application. These cases need no PostgreSQL. */
+@Timeout(60)
+class DatabaseSettingsTest {
+    private static final String H2 = "jdbc:h2:mem:";
+
+    private final ApplicationContextRunner runner =
+            new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(ClavigerAutoConfiguration.class));
+    private final ApplicationContextRunner withPool =
+            runner.withConfiguration(AutoConfigurations.of(DataSourceAutoConfiguration.class));
+    private final ApplicationContextRunner withTwo = runner.withBean(
+                    "orders", DataSource.class, () -> new DriverManagerDataSource(H2))
+            .withBean("reports", DataSource.class, () -> new DriverManagerDataSource(H2));
+
+    /** Checks the message, and that no exception shows the password {@code s3cret}. */
+    static void assertRefused(ApplicationContextRunner application, String message) {
+        application.run(context -> {
+            assertThat(NestedExceptionUtils.getMostSpecificCause(Objects.requireNonNull(context.getStartupFailure())))
+                    .isInstanceOf(SettingException.class)
+                    .hasMessageContaining(message);
+            for (Throwable each = context.getStartupFailure(); each != null; each = each.getCause()) {
+                assertThat(each).hasMessageNotContaining("s3cret");
+            }
+        });
+    }
+
+    @Test
+    void aMissingDataSourceIsNamed() {
+        assertRefused(runner, "DataSource, but there is none");
+        assertRefused(runner.withPropertyValues("claviger.url="), "DataSource, but there is none");
+        assertRefused(withTwo.withPropertyValues("claviger.url=datasource:order"), "names the bean 'order'");
+    }
+
+    @Test
+    void severalDataSourcesNeedAChoice() {
+        assertRefused(withTwo, "is the primary one: [orders, reports]");
+        assertRefused(withTwo.withPropertyValues("claviger.url=datasource:orders"), "the database is H2");
+        assertRefused(
+                withTwo.withBean(
+                        "main", DataSource.class, () -> new DriverManagerDataSource(H2), bean -> bean.setPrimary(true)),
+                "the database is H2");
+    }
+
+    @Test
+    void aPoolNeedsAConnectionForTheApplication() {
+        ApplicationContextRunner small = withPool.withPropertyValues("spring.datasource.hikari.maximum-pool-size=2");
+        assertRefused(small, "has the size 2, and the locks keep 2");
+        assertRefused(small.withPropertyValues("claviger.fence=true"), "has the size 2");
+        assertRefused(small.withPropertyValues("claviger.url=datasource:?listen=off"), "the database is H2");
+    }
+
+    @Test
+    void aSharedConnectionIsFoundBehindAllProxies() {
+        assertRefused(
+                runner.withPropertyValues("claviger.fence=true")
+                        .withBean(
+                                DataSource.class,
+                                () -> new TransactionAwareDataSourceProxy(
+                                        new LazyConnectionDataSourceProxy(new SingleConnectionDataSource(H2, true)))),
+                "has one connection");
+    }
+
+    @Test
+    void aRoutingDataSourceIsRefused() {
+        IsolationLevelDataSourceRouter router = new IsolationLevelDataSourceRouter();
+        router.setTargetDataSources(Map.of());
+        assertRefused(runner.withBean(DataSource.class, () -> router), "routes to several databases");
+    }
+
+    @Test
+    void aDataSourceTakesNeitherAPasswordNorUnknownOptions() {
+        assertRefused(withPool.withPropertyValues("claviger.password=s3cret"), "has its own password");
+        assertRefused(withPool.withPropertyValues("claviger.url=datasource:?shema=a"), "shema");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "postgresql://app:s3cret@127.0.0.1:port/shop",
+                "postgress://app:s3cret@127.0.0.1/shop",
+                "jdbc:mysql://127.0.0.1/shop?password=s3cret",
+                "JDBC:postgresql://127.0.0.1/shop?password=s3cret"
+            })
+    void aWrongUrlIsNotQuotedWithItsPassword(String url) {
+        assertRefused(runner.withPropertyValues("claviger.url=" + url), "cannot be used");
+    }
+
+    @Test
+    void aMissingArtifactIsNamed() {
+        assertRefused(
+                runner.withClassLoader(new FilteredClassLoader("io.claviger.postgresql"))
+                        .withPropertyValues("claviger.url=postgresql://app:s3cret@127.0.0.1/shop"),
+                "the artifact claviger-postgresql is missing");
+    }
+
+    @Test
+    void anotherUrlLeavesTheDataSourceAlone() {
+        withTwo.withPropertyValues("claviger.url=local:")
+                .run(context -> assertThat(context).hasSingleBean(LockClient.class));
+    }
+}
