@@ -25,11 +25,13 @@ import io.claviger.cli.options.Declarations;
 import io.claviger.cli.options.EnvironmentNames;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.StrayWords;
+import io.claviger.cli.options.Urls;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.output.Version;
 import io.claviger.cli.run.HoldCommand;
 import io.claviger.cli.run.RunCommand;
+import io.claviger.cli.schema.SchemaCommand;
 import io.claviger.cli.serve.BackupCommand;
 import io.claviger.cli.serve.RestoreCommand;
 import io.claviger.cli.serve.ServeCommand;
@@ -85,6 +87,7 @@ final class ClavigerCommand extends GroupCommand {
             Map.entry("doctor", DoctorCommand.class),
             Map.entry("backup", BackupCommand.class),
             Map.entry("restore", RestoreCommand.class),
+            Map.entry("schema", SchemaCommand.class),
             Map.entry("table", TableCommand.class),
             Map.entry("completion", CompletionCommand.class),
             Map.entry(ConnectionHelp.NAME, ConnectionHelp.class),
@@ -228,7 +231,7 @@ final class ClavigerCommand extends GroupCommand {
 
     private static void complain(CommandLine command, String line) {
         PrintWriter err = command.getErr();
-        err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(line));
+        err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(Urls.maskedIn(line)));
         err.flush();
     }
 }

@@ -127,6 +127,16 @@ final class AdminJson {
         return json;
     }
 
+    /** Returns the status of a database. It lacks the fields that describe the process of a server. */
+    static JsonObject databaseStatus(String database, String schema, ServerStatus status, boolean paused) {
+        JsonObject json = status(database, status, List.of());
+        List.of("fronts", "last_index", "last_token", "heap_used_bytes", "heap_max_bytes", "full")
+                .forEach(json::remove);
+        json.addProperty("schema", schema);
+        json.addProperty("paused", paused);
+        return json;
+    }
+
     /** Returns the id of a session as hexadecimal text, because JSON numbers are exact up to 53 bits only. */
     static String id(long session) {
         return String.format("%016x", session);

@@ -2,6 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.DatabaseOpener;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.command.LockNames;
@@ -39,6 +40,13 @@ abstract class OneLockCommand extends AdminCommand {
      */
     abstract void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue);
 
+    private void printFree() {
+        Optional<String> pause = place().isDatabase() ? DatabaseOpener.pause(place()) : Optional.empty();
+        out().println(TerminalText.of(lock
+                + pause.map(text -> " has no holder, but cannot be granted yet: " + text)
+                        .orElse(" is free")));
+    }
+
     @Override
     protected final int run() {
         LockNames.check(List.of(lock));
@@ -56,7 +64,7 @@ abstract class OneLockCommand extends AdminCommand {
             } else if (!items.isEmpty()) {
                 printPool(lock, items, report);
             } else {
-                report.ifPresentOrElse(this::print, () -> out().println(TerminalText.of(lock) + " is free"));
+                report.ifPresentOrElse(this::print, this::printFree);
             }
             return 0;
         }

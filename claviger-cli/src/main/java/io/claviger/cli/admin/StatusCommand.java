@@ -2,6 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.DatabaseOpener;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
@@ -13,11 +14,13 @@ import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.wire.Shortage;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Optional;
 
-/** {@code claviger status}: shows the version, the fronts and the counters of a server. */
+/** {@code claviger status}: shows the version, the fronts and the counters of a server, or the state of a database. */
 @Command(
         name = "status",
         header = {"Show a server's version, ports, connections and memory.", ""},
+        description = "For a database, it shows the versions of PostgreSQL and of the schema, and the use of locks.",
         usage = "claviger status [options]")
 public final class StatusCommand extends AdminCommand {
     @OptionGroup
@@ -31,6 +34,10 @@ public final class StatusCommand extends AdminCommand {
     protected int run() {
         try (RemoteAdmin admin = open()) {
             ServerStatus status = admin.status();
+            if (place().isDatabase()) {
+                printDatabase(status);
+                return 0;
+            }
             List<String> full = admin.fullResources();
             if (format.json) {
                 Json.print(out(), AdminJson.status(admin.server().toString(), status, full));
@@ -54,13 +61,34 @@ public final class StatusCommand extends AdminCommand {
                         "listener",
                         front.name() + " " + front.address() + ", "
                                 + LockWords.counted(front.connections(), "connection")));
+        printUse(status);
+        line("last index", Long.toString(status.lastIndex()));
+        line("last token", Long.toString(status.lastToken()));
+        line("heap", LockWords.mebibytes(status.heapUsed()) + " of " + LockWords.mebibytes(status.heapMax()));
+    }
+
+    private void printDatabase(ServerStatus status) {
+        String database = DatabaseOpener.name(place());
+        String schema = DatabaseOpener.schema(place());
+        Optional<String> pause = DatabaseOpener.pause(place());
+        if (format.json) {
+            Json.print(out(), AdminJson.databaseStatus(database, schema, status, pause.isPresent()));
+            return;
+        }
+        line("database", database);
+        pause.ifPresent(text -> line("problem", text));
+        line("schema", schema);
+        line("version", status.version());
+        line("uptime", LockWords.age(status.uptime()));
+        line("durability", status.durability());
+        printUse(status);
+    }
+
+    private void printUse(ServerStatus status) {
         line("locks", LockWords.number(status.locks()) + " in use");
         line("holders", LockWords.number(status.holders()));
         line("waiters", LockWords.number(status.waiters()));
         line("sessions", LockWords.number(status.sessions()));
-        line("last index", Long.toString(status.lastIndex()));
-        line("last token", Long.toString(status.lastToken()));
-        line("heap", LockWords.mebibytes(status.heapUsed()) + " of " + LockWords.mebibytes(status.heapMax()));
     }
 
     private void line(String title, String value) {

@@ -7,6 +7,7 @@ import io.claviger.cli.bench.BenchLoad.Times;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.DatabaseOpener;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -77,8 +78,9 @@ public final class BenchCommand extends AdminCommand {
             head(setting);
         }
         // The session is bound to the connection, so the server frees the locks even if this process is killed.
-        Connection bound =
-                new Connection(connection, name(), Optional.of(Duration.ZERO), Optional.empty(), Optional.empty());
+        // A database has no such sessions.
+        Optional<Duration> ttl = place().isDatabase() ? Optional.empty() : Optional.of(Duration.ZERO);
+        Connection bound = new Connection(connection, name(), ttl, Optional.empty(), Optional.empty());
         try (LockClient client = context.opener().open(bound)) {
             Results results = measure(client, setting, format.json);
             Signals.Kind signal = signal();
@@ -102,7 +104,9 @@ public final class BenchCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             return new Setting(
                     admin.status(),
-                    admin.server().toString(),
+                    place().isDatabase()
+                            ? DatabaseOpener.name(place())
+                            : admin.server().toString(),
                     Connection.isThisHost(admin.server().host()),
                     duration,
                     threads);
@@ -160,7 +164,8 @@ public final class BenchCommand extends AdminCommand {
     }
 
     private void head(Setting setting) {
-        out().println("server " + setting.server() + ", version "
+        out().println((place().isDatabase() ? "database " : "server ") + TerminalText.of(setting.server())
+                + ", version "
                 + TerminalText.of(setting.status().version()) + ", "
                 + TerminalText.of(setting.status().durability()) + ", on "
                 + (setting.sameMachine() ? "this machine" : "another machine"));

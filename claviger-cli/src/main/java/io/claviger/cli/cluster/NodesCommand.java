@@ -6,7 +6,6 @@ import io.claviger.UnavailableException;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ClientOpener;
-import io.claviger.cli.command.Connection;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Table.Align;
 import io.claviger.cli.output.Table.Column;
@@ -31,6 +30,7 @@ abstract class NodesCommand extends AdminCommand {
 
     @Override
     protected int run() {
+        refuseDatabase("PostgreSQL manages its own standbys. See the database with claviger status");
         try (RemoteAdmin admin = open()) {
             print(nodes(admin));
             return 0;
@@ -50,7 +50,7 @@ abstract class NodesCommand extends AdminCommand {
     }
 
     private String servers() {
-        return ClientOpener.config(Connection.of(connection, name())).servers().stream()
+        return ClientOpener.config(place()).servers().stream()
                 .map(ServerAddress::toString)
                 .collect(Collectors.joining(", "));
     }

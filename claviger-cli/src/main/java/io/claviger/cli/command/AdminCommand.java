@@ -1,10 +1,11 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.OptionGroup;
+import io.claviger.cli.options.Urls;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.ShellWords;
 
-/** Base class of the commands that inspect or administer a server. */
+/** Base class of the commands that inspect or administer a server or a database. */
 public abstract class AdminCommand extends CliCommand {
     @OptionGroup
     protected final ConnectionOptions connection = new ConnectionOptions();
@@ -15,16 +16,34 @@ public abstract class AdminCommand extends CliCommand {
 
     /** Connects to the server. <b>Blocks</b> until it answers. */
     protected final RemoteAdmin open() {
-        return ClientOpener.openAdmin(Connection.of(connection, name()));
+        return ClientOpener.openAdmin(place());
+    }
+
+    /** Returns where the locks are. */
+    protected final Connection place() {
+        return Connection.of(connection, name());
     }
 
     /**
-     * Returns the option that names the server, for a printed command. It is empty if the user has not given it. The query of the URL is left
-     * out, because it may contain a password.
+     * Ends a command that needs a Claviger server, if the URL names a database.
+     *
+     * @param instead a sentence that says what to use for a database
+     */
+    protected final void refuseDatabase(String instead) {
+        if (place().isDatabase()) {
+            throw ClientOpener.badUrl(place(), "is a database, but " + name() + " needs a Claviger server. " + instead);
+        }
+    }
+
+    /**
+     * Returns the option that names the server, for a printed command. It is empty if the user has not given it. It has no password. The query
+     * of a server's URL is left out; that of a database selects the user and the schema.
      */
     protected final String serverOption() {
         boolean given = spec.commandLine().getParseResult().hasMatchedOption("--url");
-        String url = Connection.of(connection, name()).url().replaceFirst("\\?.*", "");
+        String url = place().isDatabase()
+                ? Urls.withoutPassword(place().url())
+                : place().url().replaceFirst("\\?.*", "");
         return given ? " --url " + ShellWords.word(url) : "";
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.cli.command;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Urls;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
@@ -18,11 +19,12 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Opens the clients for the URLs of servers and DynamoDB tables. */
+/** Opens the clients for the URLs of servers, databases and DynamoDB tables. */
 public final class ClientOpener implements Connection.Opener {
     private static final String REMOTE = "claviger:";
     private static final String SOCKET = "claviger+unix:";
     private static final String LOCAL = "local:";
+    private static final String DATABASE = "postgresql://USER@HOST/DATABASE";
 
     private static final Duration LONGEST_SESSION = Duration.ofMinutes(10);
     private static final int MAX_PASSWORD_FILE = 64 * 1024;
@@ -37,12 +39,16 @@ public final class ClientOpener implements Connection.Opener {
             QuietLogs.installForTables();
             return DynamoOpener.open(connection);
         }
+        if (connection.isDatabase()) {
+            return DatabaseOpener.open(connection);
+        }
         if (!isServer(url)) {
             try {
                 return LockClient.connect(url);
             } catch (IllegalArgumentException e) {
                 throw Reasons.has(e, UrlFailure.UNKNOWN_SCHEME)
-                        ? notAServer(connection, ", claviger+unix:/PATH for a socket, or dynamodb:TABLE")
+                        ? notAServer(
+                                connection, ", claviger+unix:/PATH for a socket, " + DATABASE + ", or dynamodb:TABLE")
                         : badUrl(connection, "is not a valid URL: " + e.getMessage());
             }
         }
@@ -51,7 +57,7 @@ public final class ClientOpener implements Connection.Opener {
 
     @Override
     public Optional<RemoteAdmin.Report> look(Connection connection, String name) {
-        if (!isServer(connection.url())) {
+        if (!isServer(connection.url()) && !connection.isDatabase()) {
             return Optional.empty();
         }
         try (RemoteAdmin admin = openAdmin(connection)) {
@@ -75,11 +81,13 @@ public final class ClientOpener implements Connection.Opener {
     }
 
     public static BadOptionException badUrl(Connection connection, String problem) {
-        return new BadOptionException("--url", "'" + connection.options().url + "' " + problem);
+        String url = connection.options().url;
+        String shown = connection.isDatabase() ? DatabaseOpener.name(connection) : Urls.masked(url);
+        return new BadOptionException("--url", "'" + shown + "' " + problem.replace(url, shown));
     }
 
     /**
-     * Connects an administration client to a server. <b>Blocks</b> until the server answers.
+     * Connects an administration client to a server or a database. <b>Blocks</b> until it answers.
      *
      * @throws BadOptionException if an option is wrong
      * @throws io.claviger.ClavigerException if the server cannot be reached, or refuses the client
@@ -88,8 +96,11 @@ public final class ClientOpener implements Connection.Opener {
         if (connection.isTable()) {
             throw badUrl(connection, "is a DynamoDB table, but " + connection.program() + " needs a server");
         }
+        if (connection.isDatabase()) {
+            return DatabaseOpener.openAdmin(connection);
+        }
         if (!isServer(connection.url())) {
-            throw notAServer(connection, ", or claviger+unix:/PATH for a socket");
+            throw notAServer(connection, ", claviger+unix:/PATH for a socket, or " + DATABASE);
         }
         RemoteConfig config = config(connection);
         try {
@@ -110,6 +121,11 @@ public final class ClientOpener implements Connection.Opener {
         try {
             config = RemoteConfig.parse(connection.url());
         } catch (IllegalArgumentException e) {
+            if (connection.url().matches("(?s)claviger://[^?]*@.*")) {
+                // The parser's message would quote the password.
+                throw badUrl(
+                        connection, "has a user before the host. Remove it, and pass a password with --password-file");
+            }
             throw badUrl(connection, "is not a valid URL: " + e.getMessage());
         }
         RemoteConfig.Builder builder = config.toBuilder().program(connection.program());
@@ -117,12 +133,9 @@ public final class ClientOpener implements Connection.Opener {
         if (options.isTls()) {
             builder.tls(tls(options, config.tls()));
         }
-        options.password
-                .map(ClientOpener::password)
-                .or(() -> options.passwordFile.map(ClientOpener::passwordOfFile))
-                .ifPresent(builder::password);
+        options.secret().ifPresent(builder::password);
         try {
-            builder.sessionTtl(sessionTtl(connection, config));
+            builder.sessionTtl(sessionTtl(connection, config.sessionTtl()));
             options.connectTimeout.ifPresent(builder::connectTimeout);
         } catch (IllegalArgumentException e) {
             throw new BadOptionException(String.valueOf(e.getMessage()));
@@ -130,11 +143,12 @@ public final class ClientOpener implements Connection.Opener {
         return builder.build();
     }
 
-    private static Duration sessionTtl(Connection connection, RemoteConfig config) {
+    /** Returns the time to live of the session: that of the option, that of the URL, or a default that fits the grace. */
+    static Duration sessionTtl(Connection connection, Duration ofUrl) {
         if (connection.sessionTtl().isPresent()) {
             return connection.sessionTtl().get();
         }
-        Duration ttl = config.sessionTtl();
+        Duration ttl = ofUrl;
         if (ttl.equals(RemoteConfig.DEFAULT_SESSION_TTL)) {
             ttl = connection.defaultSessionTtl().orElse(ttl);
             ttl = ttl.compareTo(LONGEST_SESSION) < 0 ? ttl : LONGEST_SESSION;
@@ -170,7 +184,7 @@ public final class ClientOpener implements Connection.Opener {
         return file;
     }
 
-    private static String password(String text) {
+    static String password(String text) {
         try {
             return Passwords.parse(text);
         } catch (IllegalArgumentException e) {
@@ -178,7 +192,7 @@ public final class ClientOpener implements Connection.Opener {
         }
     }
 
-    private static String passwordOfFile(Path file) {
+    static String passwordOfFile(Path file) {
         String option = "--password-file";
         readable(option, Optional.of(file));
         try (InputStream in = Files.newInputStream(file)) {

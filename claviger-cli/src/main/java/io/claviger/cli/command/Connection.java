@@ -2,12 +2,17 @@ package io.claviger.cli.command;
 
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Urls;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.Validity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -54,9 +59,9 @@ public record Connection(
         LockClient open(Connection connection);
 
         /**
-         * Asks a server for the state of a lock. <b>Blocks</b> until the server answers.
+         * Asks a server or a database for the state of a lock. <b>Blocks</b> until the server answers.
          *
-         * @return empty if the lock is free, or if the locks are not on a server
+         * @return empty if the lock is free, or if the locks are in a table
          * @throws io.claviger.ClavigerException if the server does not answer, or refuses the request
          */
         default Optional<RemoteAdmin.Report> look(Connection connection, String name) {
@@ -76,12 +81,39 @@ public record Connection(
             return options.url;
         }
         String url = StrayCharacters.remove(options.url);
-        return HOST_ONLY.matcher(url).matches() ? "claviger://" + url : url;
+        return HOST_ONLY.matcher(url).matches() && !Urls.isDatabase(url) ? "claviger://" + url : url;
     }
 
     /** Returns whether the locks are in a DynamoDB table. */
     public boolean isTable() {
         return url().startsWith(DynamoOpener.SCHEME);
+    }
+
+    /** Returns whether the locks are in a PostgreSQL database. */
+    public boolean isDatabase() {
+        return Urls.isDatabase(options.url);
+    }
+
+    /**
+     * Returns the URL with which the commands of a job reach the same database with the same {@code --password-file}. The
+     * name of the file is a part of the URL, so that a command with another URL does not send this password.
+     *
+     * @return empty unless the locks are in a database, and the password is in a file that can be read again
+     */
+    public Optional<String> urlWithPasswordFile() {
+        try {
+            Optional<Path> file = options.passwordFile.filter(path -> isDatabase() && Files.isRegularFile(path));
+            if (file.isEmpty()) {
+                return Optional.empty();
+            }
+            String name = URLEncoder.encode(file.get().toRealPath().toString(), StandardCharsets.UTF_8);
+            return Optional.of(Urls.withOption(
+                    Urls.withoutPassword(url()),
+                    "password-file",
+                    name.replace("+", "%20").replace("%2F", "/")));
+        } catch (IOException deleted) {
+            return Optional.empty();
+        }
     }
 
     /** Returns whether a host name or address belongs to this host. <b>Blocks</b> while the name is resolved. */

@@ -12,6 +12,8 @@ import io.claviger.cli.options.OptionGroup;
             "",
             "  claviger ls --url lock1                 the server on the host lock1",
             "  CLAVIGER_URL=lock1 claviger ls          the same with a variable",
+            "  claviger ls --url postgresql://app@db/shop",
+            "                                          a PostgreSQL database instead",
             "  claviger run --url dynamodb:locks nightly -- ./backup.sh",
             "                                          a DynamoDB table instead of a server",
             ""
@@ -19,7 +21,8 @@ import io.claviger.cli.options.OptionGroup;
         usage = "claviger COMMAND [options]",
         footer = {
             "Every option can be a variable: --tls-ca FILE is CLAVIGER_TLS_CA=FILE.",
-            "It can also be a line in ~/.config/claviger/client.yaml: tls-ca: FILE"
+            "It can also be a line in ~/.config/claviger/client.yaml: tls-ca: FILE",
+            "For a database, PGPASSWORD and ~/.pgpass work too, and TLS is set in the URL."
         })
 public final class ConnectionHelp extends GroupCommand {
     public static final String NAME = "connection";

@@ -16,10 +16,10 @@ public final class ConnectionOptions {
     @Option(
             name = "--url",
             label = "HOST[:PORT]",
-            description = "the server (default localhost:7654), or dynamodb:TABLE")
+            description = "the server (default localhost:7654), postgresql://USER@HOST/DATABASE, or dynamodb:TABLE")
     String url = Connection.DEFAULT_URL;
 
-    @Option(name = "--password-file", label = "FILE", description = "a file with the server's password")
+    @Option(name = "--password-file", label = "FILE", description = "a file with the password")
     Optional<Path> passwordFile = Optional.empty();
 
     @Option(name = "--password", label = "TEXT", description = "the password itself, visible in the list of processes")
@@ -46,6 +46,21 @@ public final class ConnectionOptions {
             converter = Converters.Word.class,
             description = "how others see this client, instead of user and host")
     Optional<String> label = Optional.empty();
+
+    /** The content of {@link #passwordFile}. A pipe can be read only once, but a command may connect several times. */
+    private Optional<String> passwordRead = Optional.empty();
+
+    /**
+     * Returns the password of {@code --password} or {@code --password-file}.
+     *
+     * @throws BadOptionException if it is invalid, or the file cannot be read
+     */
+    synchronized Optional<String> secret() {
+        if (passwordRead.isEmpty()) {
+            passwordRead = passwordFile.map(ClientOpener::passwordOfFile);
+        }
+        return password.map(ClientOpener::password).or(() -> passwordRead);
+    }
 
     /** Returns whether an option asks for TLS. The URL can ask for it too. */
     boolean isTls() {

@@ -55,6 +55,12 @@ final class ClientCheck {
             takeLock(Optional.empty());
             return;
         }
+        if (connection.isDatabase()) {
+            if (DatabaseCheck.answers(connection, findings)) {
+                takeLock(Optional.empty());
+            }
+            return;
+        }
         RemoteConfig config = ClientOpener.config(connection);
         boolean isCluster = config.servers().size() > 1;
         boolean isReached = false;

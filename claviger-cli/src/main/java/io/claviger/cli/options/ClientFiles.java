@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -17,6 +20,8 @@ import picocli.CommandLine.Model.OptionSpec;
  *
  * <p>Options whose keys begin with the same word come from one source. So {@code --password} on the command line replaces
  * the {@code password-file} of the files, and {@code --tls=false} replaces their certificates.
+ *
+ * <p>The password and the TLS options of a file for a server do not apply to a database, nor those for a database to a server.
  */
 public final class ClientFiles {
     public static final String NAME = "client.yaml";
@@ -25,6 +30,8 @@ public final class ClientFiles {
 
     /** Matches the URLs of locks that need neither TLS nor a password. */
     private static final String NO_SERVER = "(dynamodb|claviger\\+unix):.*";
+
+    private static final Set<String> CREDENTIALS = Set.of("password", "tls");
 
     private final List<Path> paths;
     private @Nullable List<Map<String, Value>> files;
@@ -60,17 +67,36 @@ public final class ClientFiles {
             return null;
         }
         String group = group(OptionSources.key(option));
+        Optional<String> url = given.apply(option.command().findOption(URL));
         boolean isReplaced = connection.stream()
                 .anyMatch(other -> group(OptionSources.key(other)).equals(group)
                         && given.apply(other).isPresent());
         return isReplaced
                 ? null
-                : files(connection).stream()
-                        .filter(file -> file.keySet().stream()
-                                .anyMatch(key -> group(key).equals(group)))
-                        .findFirst()
-                        .map(file -> file.get(OptionSources.key(option)))
-                        .orElse(null);
+                : (CREDENTIALS.contains(group) ? ofSameKind(files(connection), url) : files(connection))
+                        .stream()
+                                .filter(file -> file.keySet().stream()
+                                        .anyMatch(key -> group(key).equals(group)))
+                                .findFirst()
+                                .map(file -> file.get(OptionSources.key(option)))
+                                .orElse(null);
+    }
+
+    /** Returns the files for databases if the URL in effect names a database, and otherwise those for servers. */
+    private static List<Map<String, Value>> ofSameKind(List<Map<String, Value>> all, Optional<String> givenUrl) {
+        boolean isDatabase = givenUrl.map(Urls::isDatabase).orElseGet(() -> isForDatabase(all));
+        return IntStream.range(0, all.size())
+                .filter(at -> isForDatabase(all.subList(at, all.size())) == isDatabase)
+                .mapToObj(all::get)
+                .toList();
+    }
+
+    /** Returns whether the first URL in the files names a database. A file without a URL adds to the files after it. */
+    private static boolean isForDatabase(List<Map<String, Value>> files) {
+        return files.stream()
+                .flatMap(file -> Stream.ofNullable(file.get("url")))
+                .limit(1)
+                .anyMatch(url -> Urls.isDatabase(url.text()));
     }
 
     /** Returns the options that a command has together with {@code --url}; empty if it has none. */

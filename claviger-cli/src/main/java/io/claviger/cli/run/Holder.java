@@ -8,6 +8,7 @@ import io.claviger.LossReason;
 import io.claviger.MultiLease;
 import io.claviger.MultiLock;
 import io.claviger.RejectedException;
+import io.claviger.UnavailableException;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ExitCodes;
@@ -17,6 +18,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.CommandExit;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.internal.Reasons;
 import java.time.Duration;
@@ -39,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 final class Holder implements AutoCloseable {
     /** Limit for a withdrawal or a release. After it, the locks are left to the end of the session. */
     private static final Duration GIVE_BACK_LIMIT = Duration.ofSeconds(5);
+
+    private static final Duration PAUSE_RETRY = Duration.ofMillis(500);
 
     /** After this time without a grant, a user at a terminal is told the holder of the lock. */
     private static final Duration SILENT_WAIT = Duration.ofSeconds(1);
@@ -166,12 +170,15 @@ final class Holder implements AutoCloseable {
         }
     }
 
-    private void ask(Optional<Duration> limit) {
+    private void ask(Optional<Duration> wholeLimit) {
         try {
+            Optional<Duration> limit = wholeLimit;
             LockClient opened = client;
             if (opened == null) {
-                opened = context.opener().open(connection);
+                Opened after = openAfterPause(limit);
+                opened = after.client();
                 client = opened;
+                limit = limit.map(time -> time.minus(after.pause()));
             }
             if (Thread.currentThread().isInterrupted()) {
                 // A signal has ended the command. A request would only have to be withdrawn.
@@ -193,6 +200,31 @@ final class Holder implements AutoCloseable {
         } catch (Error e) {
             // Without this event, the main thread would wait forever.
             events.add(new HolderEvent.Failed(new IllegalStateException(e.toString(), e)));
+        }
+    }
+
+    /** A client, and how long it has waited for the end of a database's pause. */
+    private record Opened(LockClient client, Duration pause) {}
+
+    /** Opens the client. The pause of a database after a fail-over counts as a wait for the lock. */
+    private Opened openAfterPause(Optional<Duration> limit) throws InterruptedException {
+        long start = System.nanoTime();
+        Duration pause = Duration.ZERO;
+        while (true) {
+            try {
+                return new Opened(context.opener().open(connection), pause);
+            } catch (UnavailableException failed) {
+                Duration waited = Duration.ofNanos(System.nanoTime() - start);
+                if (ConnectFailure.of(failed) != ConnectFailure.PAUSED
+                        || limit.filter(time -> time.compareTo(waited) <= 0).isPresent()) {
+                    throw failed;
+                }
+                if (pause.isZero() && Terminal.size(context.environment()).isPresent()) {
+                    say.accept("waiting, because the database pauses its locks after a fail-over or a restore");
+                }
+                Thread.sleep(PAUSE_RETRY.toMillis());
+                pause = waited.plus(PAUSE_RETRY);
+            }
         }
     }
 

@@ -44,7 +44,7 @@ import java.util.Optional;
             "  CLAVIGER_TOKEN  the fencing token of the lock. Send it with every write",
             "  CLAVIGER_LOCK   the name of the lock",
             "  CLAVIGER_KEY    a secret: each program that has it can release the lock",
-            "  CLAVIGER_URL    the server, if --url was given",
+            "  CLAVIGER_URL    the server or database, if --url was given",
             "  CLAVIGER_SLOT   the item, with --one-of",
             "  CLAVIGER_ATTEMPT, CLAVIGER_ONCE_KEY  the attempt from 1, and the key of --once",
             "",
@@ -97,7 +97,8 @@ public final class RunCommand extends CliCommand {
                     .orElse(Attempts.UNCOUNTED);
             Holder.Check lasts = granted -> new ValidityWatch(granted, grace).leavesTime();
             MultiLease leases = holder.acquire(granted -> lasts.isEnough(granted) && attempts.begin(granted, lasts));
-            return runHolding(leases, holder, selection, attempts, command, url);
+            Optional<String> urlOfJob = connection.urlWithPasswordFile().or(() -> url);
+            return runHolding(leases, holder, selection, attempts, command, urlOfJob);
         } catch (CannotRunException e) {
             if (!e.isOfSignal()) {
                 complain(String.valueOf(e.getMessage()));

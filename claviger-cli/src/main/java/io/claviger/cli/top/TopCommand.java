@@ -41,6 +41,7 @@ public final class TopCommand extends AdminCommand {
 
     @Override
     protected int run() throws InterruptedException {
+        refuseDatabase("Use: watch claviger ls");
         if (interval.compareTo(MIN_INTERVAL) < 0) {
             throw new BadOptionException(
                     "--interval",

@@ -1,0 +1,141 @@
+package io.claviger.cli.command;
+
+import io.claviger.ClavigerException;
+import io.claviger.LockClient;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.output.QuietLogs;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteConfig;
+import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.Durations;
+import io.claviger.postgresql.PostgresConfig;
+import java.io.File;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Opens clients of PostgreSQL databases. This class is separate so that commands for servers do not load the driver. */
+public final class DatabaseOpener {
+    /** The default pause of a database after a fail-over. A longer session lengthens the pause for all clients. */
+    private static final Duration DEFAULT_PAUSE = Duration.ofSeconds(30);
+
+    /** A client repeats its attempt during a pause until its connect timeout. */
+    private static final Duration PAUSE_PROBE = Duration.ofSeconds(1);
+
+    /** The system property that names the driver's {@code .pgpass}. */
+    private static final String PGPASS = "org.postgresql.pgpassfile";
+
+    private static final String FOR_SERVERS = "is only for a Claviger server. For a database, add to the URL: ";
+
+    private DatabaseOpener() {}
+
+    /**
+     * Opens a client. <b>Blocks</b> until its session is open.
+     *
+     * @throws BadOptionException if an option is wrong, or is valid for servers only
+     * @throws ClavigerException if the database cannot be reached or used
+     */
+    static LockClient open(Connection connection) {
+        return config(connection).connect();
+    }
+
+    /** Opens an administrator's connection. Blocks and fails like {@link #open}. */
+    static RemoteAdmin openAdmin(Connection connection) {
+        return config(connection).connectAdmin();
+    }
+
+    /** Names the database for people, without its password. */
+    public static String name(Connection connection) {
+        return parse(connection).toString();
+    }
+
+    /** Returns the name of Claviger's schema in the database. */
+    public static String schema(Connection connection) {
+        return parse(connection).schema();
+    }
+
+    /**
+     * Describes the pause after a fail-over; empty if the database grants locks. <b>Blocks</b>: only the attempt to open a
+     * session shows the pause.
+     */
+    public static Optional<String> pause(Connection connection) {
+        try {
+            config(connection).toBuilder()
+                    .connectTimeout(PAUSE_PROBE)
+                    .build()
+                    .connect()
+                    .close();
+            return Optional.empty();
+        } catch (ClavigerException failed) {
+            return Optional.ofNullable(failed.getMessage())
+                    .filter(message -> ConnectFailure.of(failed) == ConnectFailure.PAUSED);
+        }
+    }
+
+    private static PostgresConfig parse(Connection connection) {
+        QuietLogs.install();
+        try {
+            return PostgresConfig.of(connection.url());
+        } catch (IllegalArgumentException e) {
+            // Any part of a malformed URL may be the password, so the message does not quote it.
+            throw new BadOptionException("--url", "cannot be used: " + e.getMessage());
+        }
+    }
+
+    private static PostgresConfig config(Connection connection) {
+        ConnectionOptions options = connection.options();
+        refuse("--tls-cert", options.tlsCert.isPresent(), "sslcert=FILE&sslkey=FILE");
+        refuse("--tls-ca", options.tlsCa.isPresent(), "sslmode=verify-full&sslrootcert=FILE");
+        refuse("--tls", options.tls.isPresent(), options.isTls() ? "sslrootcert=system" : "sslmode=disable");
+        PostgresConfig config = parse(connection);
+        findPgpassLikePsql();
+        // A command must report a database that it cannot reach.
+        PostgresConfig.Builder builder =
+                config.toBuilder().program(connection.program()).lazy(false);
+        options.label.ifPresent(builder::label);
+        options.secret().ifPresent(builder::password);
+        try {
+            options.connectTimeout.ifPresent(builder::connectTimeout);
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--connect-timeout", "is invalid: " + e.getMessage());
+        }
+        Duration ttl = sessionTtl(connection, config);
+        try {
+            builder.sessionTtl(ttl);
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException(
+                    "--session-ttl",
+                    ttl.isZero()
+                            ? "0 is only for a Claviger server: " + e.getMessage()
+                            : Durations.format(ttl) + " is out of range. Use 1s to 10m");
+        }
+        return builder.build();
+    }
+
+    private static void refuse(String option, boolean given, String instead) {
+        if (given) {
+            throw new BadOptionException(option, FOR_SERVERS + instead);
+        }
+    }
+
+    /** Returns the time to live of the session. The default stays within the default pause if the grace allows it. */
+    private static Duration sessionTtl(Connection connection, PostgresConfig config) {
+        boolean isDefault =
+                connection.sessionTtl().isEmpty() && config.sessionTtl().equals(RemoteConfig.DEFAULT_SESSION_TTL);
+        boolean fits = connection
+                .grace()
+                .filter(grace -> Connection.isEnoughSession(DEFAULT_PAUSE, grace))
+                .isPresent();
+        return isDefault && fits ? DEFAULT_PAUSE : ClientOpener.sessionTtl(connection, config.sessionTtl());
+    }
+
+    /** The driver looks in the home directory of the account, but psql in {@code $HOME}. */
+    private static void findPgpassLikePsql() {
+        String home = System.getenv("HOME");
+        if (home != null && System.getenv("PGPASSFILE") == null && System.getProperty(PGPASS) == null) {
+            String file = home + "/.pgpass";
+            if (new File(file).isFile()) {
+                System.setProperty(PGPASS, file);
+            }
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.claviger.cli.doctor;
+
+import io.claviger.ClavigerException;
+import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.DatabaseOpener;
+import io.claviger.cli.output.LockWords;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteAdmin.ServerStatus;
+
+/** Checks whether the commands of this host can use their database: the login, the schema, the rights and fsync. */
+final class DatabaseCheck {
+    /** The durability in the status of a database that syncs its commits to disk. */
+    private static final String SYNCED = "database";
+
+    private DatabaseCheck() {}
+
+    /** Reports the findings, and returns whether the database has answered. */
+    static boolean answers(Connection connection, Findings findings) {
+        try (RemoteAdmin admin = ClientOpener.openAdmin(connection)) {
+            ServerStatus status = admin.status();
+            findings.ok("The database " + DatabaseOpener.name(connection) + " responds. " + status.version() + ", up "
+                    + LockWords.age(status.uptime()));
+            findings.ok("It is a primary, and this role may use the schema " + DatabaseOpener.schema(connection));
+            if (!status.durability().equals(SYNCED)) {
+                findings.fault("The database runs without fsync. After a power failure it may grant a lock that is"
+                        + " still held. Set fsync = on in postgresql.conf");
+            }
+            return true;
+        } catch (ClavigerException failed) {
+            findings.fault(String.valueOf(failed.getMessage()));
+            return false;
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package io.claviger.cli.options;
+
+import io.claviger.internal.StrayCharacters;
+import java.util.Arrays;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Recognizes the URLs of databases, and removes passwords from URLs. Loads no driver. */
+public final class Urls {
+    /**
+     * Matches all that is meant as a database, also in forms that are then refused: other JDBC URLs, and libpq's keywords.
+     * {@code postgres:7654} is a server on the host {@code postgres}.
+     */
+    private static final Pattern DATABASE = Pattern.compile(
+            "(?is)(postgres[\\w+]*|jdbc):(?![0-9]+/?([,?].*)?$).*|(host|hostaddr|port|dbname|user|password|service) *=.*");
+
+    /** Matches the start of the query. A question mark without an option behind it belongs to a password. */
+    private static final Pattern QUERY = Pattern.compile("\\?(?=[\\w-]+=|[^@]*$)");
+
+    private static final String HIDDEN = "***";
+
+    private Urls() {}
+
+    /** Returns whether the text of {@code --url} names a database. */
+    public static boolean isDatabase(String url) {
+        return DATABASE.matcher(StrayCharacters.remove(url)).matches();
+    }
+
+    /** Returns a valid URL without its passwords, for a printed command. The other options stay. */
+    public static String withoutPassword(String url) {
+        String place = QUERY.split(url, 2)[0];
+        return place.replaceFirst("(?s)(://[^/?:]*):.*@", "$1@")
+                + query(url, option -> !option.matches("(?is)[\\w-]*password=.*"));
+    }
+
+    /** Returns a valid URL with another value for an option. */
+    public static String withOption(String url, String name, String encodedValue) {
+        String others = query(url, option -> !option.startsWith(name + "="));
+        return QUERY.split(url, 2)[0] + others + (others.isEmpty() ? "?" : "&") + name + "=" + encodedValue;
+    }
+
+    private static String query(String url, Predicate<String> keeps) {
+        String[] placeAndQuery = QUERY.split(url, 2);
+        String query = placeAndQuery.length == 1
+                ? ""
+                : Arrays.stream(placeAndQuery[1].split("&")).filter(keeps).collect(Collectors.joining("&"));
+        return query.isEmpty() ? "" : "?" + query;
+    }
+
+    /** Hides all that may be a password in a URL, which may be malformed. */
+    public static String masked(String url) {
+        return url.replaceFirst("(?is)(password=|pwd=).*", "$1" + HIDDEN)
+                .replaceFirst(
+                        "(?s)^([\\w+:-]*://[^:]*|(?!.*://|dynamodb:|claviger\\+unix:)[^:]*):.*@", "$1:" + HIDDEN + "@");
+    }
+
+    /** Hides the passwords of the URLs in a message, which may quote any word of the command line. */
+    public static String maskedIn(String message) {
+        return message.replaceAll("(?i)([?&;]\\w*password=)[^\\s']+", "$1" + HIDDEN)
+                .replaceAll("(://[^\\s:/?]*):\\S*@", "$1:" + HIDDEN + "@");
+    }
+}
