@@ -48,6 +48,14 @@ def write_state(place: Place, nodes: list[int], expected: Json) -> None:
     lock = name("revoked")
     expected["history"].append({"event": "unlocked", "lock": lock, "token": client.take(lock)})
     place.claviger("unlock", "--url", place.url(nodes), lock, "--all", "--now")
+    write_locks(client, expected)
+    client.crash()
+
+
+def write_locks(client: Client, expected: Json, longer: int = 0) -> None:
+    """Takes one lock of each kind. Their times are some hours, and `longer` seconds more."""
+    def hours() -> int:
+        return longer + random.randrange(2, 9) * HOUR
 
     def take(lock: str, kind: str = "lock", **options: Any) -> str:
         token = client.take(lock, kind, **options)
@@ -55,26 +63,30 @@ def write_state(place: Place, nodes: list[int], expected: Json) -> None:
         expected["tokens"].append(token)
         return lock
 
-    held = take(name("held"), lease=random.randrange(2, 9) * HOUR, actor=name("actor"))
+    held = take(name("held"), lease=hours(), actor=name("actor"))
     expected["keys"][held] = client.key
     client("queue", held, "lock", 0, 0, name("waiter"))
     take(name("session"))
-    client("release", take(name("minimum"), at_least=random.randrange(2, 9) * HOUR))
+    client("release", take(name("minimum"), at_least=hours()))
     parked = take(name("parked"))
-    expected["hand_offs"][parked] = client("hand-off", parked, random.randrange(2, 9) * HOUR)[0]
+    expected["hand_offs"][parked] = client("hand-off", parked, hours())[0]
     semaphore, capacity = name("semaphore"), random.randrange(6, 12)
-    take(take(semaphore, f"3/{capacity}"), f"2/{capacity}", lease=2 * HOUR)
+    take(take(semaphore, f"3/{capacity}"), f"2/{capacity}", lease=longer + 2 * HOUR)
     take(take(name("readers"), "reader"), "reader")
-    client.crash()
 
 
-def describe(place: Place, nodes: list[int], expected: Json) -> None:
+def describe_locks(place: Place, url: str, expected: Json) -> None:
     """Completes the expectations with what the server says, which must agree with what the clients were told."""
-    url = place.url(nodes)
     expected["locks"] = json.loads(place.claviger("ls", "--url", url, "--json"))["locks"]
     tokens = sorted(holder["token"] for lock in expected["locks"] for holder in lock["holders"])
     require(tokens == sorted(expected.pop("tokens")), "the server lists other grants than it made")
     expected["highest_token"] = max(tokens)
+
+
+def describe(place: Place, nodes: list[int], expected: Json) -> None:
+    """Completes the expected locks and history."""
+    url = place.url(nodes)
+    describe_locks(place, url, expected)
     events = json.loads(place.claviger("history", "--url", url, "--json"))["events"]
     expected["history"] = [next(event for event in events if wanted.items() <= event.items()) for wanted in expected["history"]]
 

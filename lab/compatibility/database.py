@@ -1,0 +1,41 @@
+"""A PostgreSQL server for the fixtures of the schema."""
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from place import ROOT, Place
+
+
+class Database:
+    def __init__(self, place: Place, folder: Path, url: str) -> None:
+        self.place, self.folder, self.url = place, folder, url
+
+    def _run(self, program: str, *options: object) -> str:
+        port = (self.folder / "port").read_text().strip()
+        return self.place.run(self.folder / "bin" / program, "-h", "127.0.0.1", "-p", port, "-U", "test", "-d", "postgres", *options)
+
+    def psql(self, *options: object) -> None:
+        self._run("psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", *options)
+
+    def install_schema(self) -> None:
+        """Installs or upgrades the schema, as a user does."""
+        script = self.place.folder / "schema.sql"
+        script.write_text(self.place.claviger("schema"), "utf-8")
+        self.psql("--file", script)
+
+    def dump(self) -> str:
+        """Returns the schema with its functions and rows, without the commands that only newer versions of psql know."""
+        lines = self._run("pg_dump", "--no-owner", "--schema", "claviger").split("\n")
+        return "\n".join(line for line in lines if not line.startswith(("\\restrict ", "\\unrestrict ", "SET transaction_timeout ")))
+
+
+@contextmanager
+def started(place: Place) -> Iterator[Database]:
+    """Runs an empty server on a free port."""
+    script, folder = ROOT / "lab/database", place.folder / "database"
+    place.folder.chmod(0o711)  # PostgreSQL does not run as root.
+    url = place.run(script, "start", "postgresql", folder).strip()
+    try:
+        yield Database(place, folder, f"{url}&connect-timeout=60s")
+    finally:
+        place.run(script, "stop", folder)
