@@ -66,7 +66,8 @@ class DatabaseE2eTest {
     }
 
     private static void sql(String sql) throws SQLException {
-        try (Connection connection = DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=test");
+        try (Connection connection =
+                        DriverManager.getConnection("jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=test");
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
@@ -169,7 +170,8 @@ class DatabaseE2eTest {
         List<String> args = new ArrayList<>(List.of("run", "--url", url("app", "nested")));
         args.addAll(List.of("--password-file", file.toString(), "outer", "--"));
         args.addAll(Program.command("claviger", "ls"));
-        Program.Result result = Program.java("claviger", Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new))
+        Program.Result result = Program.java(
+                        "claviger", Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new))
                 .await();
         assertThat(result.err()).isEmpty();
         assertThat(result.out()).contains("outer");
