@@ -48,6 +48,8 @@ public final class Refusals {
                 "there are " + Limits.MAX_RECORDS + " records, or they take " + Limits.MAX_RECORD_BYTES
                         + " bytes or a quarter of the server's memory, which is the limit; delete some";
             case TOO_MANY_SESSIONS -> "the server has as many sessions as it allows; try again later";
+            case INVALID_RECORD_KEY ->
+                "invalid record key: it has 1 to 1,024 characters, and in PostgreSQL at most 2,048 bytes of UTF-8";
             case UNKNOWN_SESSION -> "the client is closed";
             case NO_MEMORY ->
                 "the server's memory, or this host's share of it, is full of locks, waiters, sessions and records; release"

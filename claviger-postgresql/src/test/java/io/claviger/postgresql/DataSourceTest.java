@@ -1,0 +1,108 @@
+package io.claviger.postgresql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
+
+class DataSourceTest {
+    private final TestServer server = TestServer.shared();
+    private final String schema = server.install();
+
+    private HikariDataSource pool(int size) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(server.jdbcUrl());
+        pool.setMaximumPoolSize(size);
+        pool.setAutoCommit(false);
+        pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
+        return pool;
+    }
+
+    private PostgresConfig.Builder config(DataSource source) {
+        return PostgresConfig.of(source).toBuilder().schema(schema).connectTimeout(TestServer.PATIENCE);
+    }
+
+    @Test
+    void renewsAndGrantsWhileThePoolIsExhausted() throws Exception {
+        try (HikariDataSource pool = pool(2);
+                Connection application = pool.getConnection();
+                LockClient client = config(pool).build().connect()) {
+            TestServer.sql(application, "SELECT 1");
+            Lease held = client.lock("a").acquire();
+            String until = server.sql("SELECT until FROM " + schema + ".session");
+            CompletableFuture<Lease> next = client.lock("a").acquireAsync();
+
+            held.renew();
+            application.rollback();
+
+            assertThat(server.sql("SELECT until > '" + until + "' FROM " + schema + ".session")).isEqualTo("t");
+            assertThat(server.sql("SELECT count(token) FROM " + schema + ".locks")).isEqualTo("1");
+            held.release();
+            assertThat(next).succeedsWithin(TestServer.PATIENCE);
+        }
+    }
+
+    @Test
+    void commitsDurablyAndInReadCommittedWhateverThePoolHasSet() throws Exception {
+        server.sql("""
+                SET search_path = %s;
+                ALTER TABLE claim ADD settings text
+                DEFAULT current_setting('transaction_isolation') || ', ' || current_setting('synchronous_commit')"""
+                .formatted(schema));
+        try (HikariDataSource pool = pool(2)) {
+            pool.addDataSourceProperty("options", "-c synchronous_commit=off -c search_path=nowhere");
+            try (LockClient client = config(pool).build().connect()) {
+                var unused = client.lock("a").acquire();
+
+                assertThat(server.sql("SELECT settings FROM " + schema + ".claim")).isEqualTo("read committed, on");
+            }
+        }
+    }
+
+    /** The data source of this test resets nothing itself. */
+    @Test
+    void returnsItsConnectionsAsTheyWere() throws Exception {
+        List<Connection> returned = new CopyOnWriteArrayList<>();
+        PGSimpleDataSource source = new PGSimpleDataSource() {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            public Connection getConnection() throws SQLException {
+                Connection real = server.connect();
+                TestServer.sql(real, "SET synchronous_commit = off");
+                real.setAutoCommit(false);
+                real.setNetworkTimeout(Runnable::run, 77_000);
+                return (Connection) Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {Connection.class},
+                        (proxy, method, arguments) ->
+                                method.getName().equals("close") ? returned.add(real) : method.invoke(real, arguments));
+            }
+        };
+        try (LockClient client = config(source).build().connect()) {
+            client.lock("a").acquire().release();
+            server.await("SELECT count(*) = 1 FROM pg_stat_activity, " + schema + ".session WHERE query = 'LISTEN claviger_' || id");
+        }
+
+        TestServer.await("both connections", () -> returned.size() == 2);
+        for (Connection each : returned) {
+            try (each) {
+                assertThat(each.getAutoCommit()).isFalse();
+                assertThat(each.getNetworkTimeout()).isEqualTo(77_000);
+                assertThat(TestServer.sql(each, "SELECT pg_listening_channels()")).isEmpty();
+                assertThat(TestServer.sql(each, "SHOW synchronous_commit")).isEqualTo("off");
+                assertThat(TestServer.sql(each, "SHOW enable_seqscan")).isEqualTo("on");
+            }
+        }
+    }
+}

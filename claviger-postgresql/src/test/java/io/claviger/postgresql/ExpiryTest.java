@@ -1,0 +1,164 @@
+package io.claviger.postgresql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.LossReason;
+import io.claviger.kv.PutOptions;
+import io.claviger.kv.Value;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests clients that stop, with the polls and notifications of real time. The database's clock is a table. */
+class ExpiryTest {
+    private final TestServer server = TestServer.shared();
+    private final String schema = server.install();
+
+    /** Opens a session that lives for 10 s and has no client. Returns the call that takes the lock {@code a} for it. */
+    private String acquireOfSilentSession(Connection connection) {
+        UUID secret = UUID.randomUUID();
+        String id = TestServer.sql(connection, "CALL commit_open('" + secret + "', 10000000000, 'silent', false)");
+        return "CALL %s.commit_exchange(%s, '%s', 1, 0, '', '{\"(1,acquire,%s,a,1,1,t,,t,,,,,,,,)\"}', '{}', '{}')"
+                .formatted(schema, id, secret, UUID.randomUUID());
+    }
+
+    private static void advance(Connection connection, String interval) {
+        TestServer.sql(connection, "UPDATE now SET now = now + '" + interval + "'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void P5_aWaiterFindsAnExpiredHolderWithoutAnyOtherCall(boolean listens) throws Exception {
+        try (Connection connection = DatabaseSpace.prepare(server, schema);
+                LockClient waiter = server.config(schema).listen(listens).sessionTtl(Duration.ofMinutes(10)).build().connect()) {
+            TestServer.sql(connection, acquireOfSilentSession(connection));
+            CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
+            advance(connection, "9 s");
+            assertThat(waiter.lock("a").tryAcquire()).isEmpty();
+            assertThat(next).isNotDone();
+
+            advance(connection, "2 s");
+
+            // Earlier than the next sweep and the next heartbeat.
+            assertThat(next).succeedsWithin(Duration.ofSeconds(40));
+        }
+    }
+
+    @Test
+    void P5_withoutNotificationsAHeartbeatFindsARevocation() throws Exception {
+        try (LockClient client = server.config(schema).listen(false).build().connect()) {
+            Lease held = client.lock("a").acquire();
+            CompletableFuture<LossReason> lost = new CompletableFuture<>();
+            held.onLost(lost::complete);
+            server.sql("SELECT " + schema + ".unlock('a')");
+
+            client.lock("b").acquire().renew();
+
+            assertThat(lost).succeedsWithin(TestServer.PATIENCE).isEqualTo(LossReason.REVOKED);
+        }
+    }
+
+    @Test
+    void aWaiterWhoseGrantEndsUnseenAsksAgain() throws Exception {
+        try (LockClient holder = server.config(schema).build().connect();
+                LockClient waiter = server.config(schema).build().connect()) {
+            var unused = holder.lock("a").acquire();
+            CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
+            server.await("SELECT count(*) = 2 FROM " + schema + ".locks");
+
+            server.sql("SELECT " + schema + ".unlock('a', at_once => true) FROM generate_series(1, 2)");
+
+            assertThat(next).succeedsWithin(TestServer.PATIENCE).matches(Lease::isValid);
+        }
+    }
+
+    @Test
+    void P4_aStepOfTheDatabasesClockEndsALeaseEarly() throws Exception {
+        try (Connection connection = DatabaseSpace.prepare(server, schema);
+                LockClient client = server.config(schema).build().connect()) {
+            Lease early = client.lock("a", LockOptions.manualLease(Duration.ofSeconds(100))).acquire();
+
+            advance(connection, "101 s");
+
+            assertThat(client.lock("a").tryAcquire().orElseThrow().token()).isGreaterThan(early.token());
+        }
+    }
+
+    @Test
+    void P6_aRenewalThatIsBeingCommittedIsMissedByAReadButNotByARequest() throws Exception {
+        try (Connection connection = DatabaseSpace.prepare(server, schema);
+                Connection renewal = server.connect();
+                LockClient client = server.config(schema).build().connect()) {
+            TestServer.sql(connection, acquireOfSilentSession(connection));
+            advance(connection, "9 s");
+            renewal.setAutoCommit(false);
+            TestServer.sql(renewal, ("SELECT %s.exchange(id, secret, 1, 1, 'heartbeat', '{}', '{}', '{}')"
+                    + " FROM %s.session WHERE label = 'silent'").formatted(schema, schema));
+            advance(connection, "2 s");
+
+            assertThat(client.holders("a")).isEmpty();
+            assertThat(client.lock("a").tryAcquire()).isEmpty();
+            renewal.commit();
+            assertThat(client.holders("a")).hasSize(1);
+        }
+    }
+
+    @Test
+    void aClientThatStopsBeforeTheLastMessageOfItsCallKeepsNoGate() throws Exception {
+        try (Connection connection = DatabaseSpace.prepare(server, schema);
+                Socket frozen = new Socket(InetAddress.getLoopbackAddress(), server.port());
+                LockClient other = server.config(schema).build().connect()) {
+            DataOutputStream out = new DataOutputStream(frozen.getOutputStream());
+            send(out, "", "\0\3\0\0user\0test\0database\0postgres\0\0");
+            // Parse, Bind and Execute, but no Sync.
+            send(out, "P", "\0" + acquireOfSilentSession(connection) + "\0\0\0");
+            send(out, "B", "\0".repeat(8));
+            send(out, "E", "\0".repeat(5));
+
+            TestServer.await("the commit", () -> !other.holders("a").isEmpty());
+            assertThat(other.lock("a").tryAcquire()).isEmpty();
+            advance(connection, "11 s");
+            assertThat(other.lock("a").tryAcquire()).isPresent();
+        }
+    }
+
+    private static void send(DataOutputStream out, String type, String body) throws IOException {
+        out.writeBytes(type);
+        out.writeInt(Integer.BYTES + body.length());
+        out.writeBytes(body);
+    }
+
+    @Test
+    void L8_aNewClientDeletesExpiredRowsThatNoRequestTouches() throws Exception {
+        try (Connection connection = DatabaseSpace.prepare(server, schema)) {
+            TestServer.sql(connection, acquireOfSilentSession(connection));
+            try (LockClient client = server.config(schema).build().connect()) {
+                for (int i = 0; i < 150; i++) {
+                    client.lock("kept" + i, LockOptions.atLeast(Duration.ofSeconds(5))).acquire().release();
+                    client.lock("plain" + i).acquire().release();
+                }
+                var unused = client.keyValues().put("k", Value.text("v"), PutOptions.timeToLive(Duration.ofSeconds(5)));
+            }
+            assertThat(TestServer.sql(connection, "SELECT count(*) FROM claim")).isEqualTo("151");
+            advance(connection, "11 s");
+
+            try (LockClient client = server.config(schema).build().connect()) {
+                TestServer.await("the sweep", () -> TestServer.sql(connection,
+                        "SELECT ARRAY[(SELECT count(*) FROM claim), (SELECT count(*) FROM record), (SELECT count(*) FROM session)]")
+                        .equals("{0,0,1}"));
+                assertThat(client.holders("a")).isEmpty();
+            }
+        }
+    }
+}

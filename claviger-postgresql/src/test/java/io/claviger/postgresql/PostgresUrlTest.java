@@ -1,0 +1,75 @@
+package io.claviger.postgresql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Reads URLs without connecting to them. */
+class PostgresUrlTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgresql://app@db/shop                                | postgresql://app@db:5432/shop          |
+            postgres://app:secret@db:6432                           | postgresql://app@db:6432/app           | secret
+            postgresql://a%40b:s+%25@[::1]:1,b/my%20shop?           | postgresql://a@b@[::1]:1,b:5432/my shop | s+%
+            postgresql://app:se/c@r?et@db/shop?sslmode=require      | postgresql://app@db:5432/shop          | se/c@r?et
+            postgresql:///shop?host=a,b&port=1,2&user=me@corp       | postgresql://me@corp@a:1,b:2/shop      |
+            jdbc:postgresql://db/shop?user=app&password=s+t&ssl     | postgresql://app@db:5432/shop          | s t
+            postgresql://app@db/?target_session_attrs=any&dbname=x  | postgresql://app@db:5432/x             |
+            """)
+    void readsTheFormsOfLibpqAndJdbc(String url, String shown, String password) {
+        PostgresUrl parsed = PostgresUrl.parse(url, Map.of());
+        assertThat(parsed).hasToString(shown);
+        assertThat(parsed.properties().get("password")).isEqualTo(password);
+    }
+
+    @Test
+    void takesWhatTheUrlLacksFromTheEnvironment() {
+        Map<String, String> environment = Map.of("PGHOST", "h", "PGPORT", "7", "PGUSER", "u", "PGDATABASE", "d");
+        assertThat(PostgresUrl.parse("postgresql://", environment)).hasToString("postgresql://u@h:7/d");
+        assertThat(PostgresUrl.parse("postgresql://a@b:1/c", environment)).hasToString("postgresql://a@b:1/c");
+    }
+
+    @Test
+    void separatesItsOwnOptionsFromThoseOfTheDriver() {
+        String url = " 'postgresql://app@db/shop?schema=Jobs&session-ttl=30s&application_name=x&label=a+b&lazy=on'\n";
+        PostgresConfig config = PostgresConfig.of(url, Map.of()).toBuilder().build();
+        assertThat(List.of(config.schema(), config.sessionTtl().toString(), config.label())).containsExactly("Jobs", "PT30S", "a+b");
+        assertThat(config.lazy()).isTrue();
+        assertThat(PostgresUrl.parse(url, Map.of()).properties()).isEqualTo(Map.of("user", "app", "ApplicationName", "x"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgresql://app:secret/shop                       | host or port
+            postgresql://app:secret%@db/shop                   | %25
+            postgresql://app:secret%00@db/shop                 | U+0000
+            postgresql://app:1?secret=x@db/shop                | an option is unknown
+            postgresql://db/shop?password=a&secret             | an option is unknown
+            postgresql://app:secret@db/shop?shema=x            | 'shema' is unknown
+            postgresql://app:secret@::1/shop                   | brackets
+            postgresql://app:secret@db:99999/shop              | host or port
+            postgresql://app:secret@/shop?host=/run/postgresql | Unix domain socket
+            postgresql:app:secret@db                           | does not begin with
+            jdbc:mysql://db/shop?password=secret               | not PostgreSQL
+            postgresql://app:secret@db/shop?session-ttl=0      | 1 s and 10 min
+            postgresql://app:secret@db/shop?schema=a$$b        | invalid schema name
+            postgresql://app:secret@db/shop?schema=            | lacks a value
+            """)
+    void namesTheMistakeButNotThePassword(String url, String problem) {
+        assertThatThrownBy(() -> PostgresConfig.of(url, Map.of()))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(problem)
+                .satisfies(failure -> {
+                    StringWriter trace = new StringWriter();
+                    failure.printStackTrace(new PrintWriter(trace));
+                    assertThat(trace.toString()).doesNotContain("secret");
+                });
+    }
+}
