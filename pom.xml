@@ -87,6 +87,7 @@
     <playwright.version>1.62.0</playwright.version>
     <postgresql.version>42.7.7</postgresql.version>
     <protobuf.version>3.25.9</protobuf.version>
+    <hikari.version>7.1.0</hikari.version>
     <shedlock.version>7.10.1</shedlock.version>
     <!-- The newest one that is published. It tests newer providers as well. -->
     <shedlock-test.version>6.6.1</shedlock-test.version>

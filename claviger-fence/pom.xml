@@ -16,7 +16,6 @@
 
   <properties>
     <module.name>io.claviger.fence</module.name>
-    <hikari.version>7.1.0</hikari.version>
     <mysql.version>26.10.0</mysql.version>
   </properties>
 

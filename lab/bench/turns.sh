@@ -3,13 +3,18 @@
 # PEER: the peer for each kind of names.
 read -ra client_flags <<<"${CLIENT_FLAGS:--Xms512m -Xmx512m -XX:+UseSerialGC}"
 
-# Starts the client of a service, and keeps its input and output open: start_client SERVICE ADDRESS SERVER_PID
-declare -A INPUT OUTPUT
+# Starts the client of a service: start_client SERVICE ADDRESS SERVER_PID
 start_client() {
+  start_program "$1" CycleLoad "service=$1" "at=$2" "server-pid=$3"
+}
+
+# Starts a program, and keeps its input and output open: start_program NAME CLASS OPTION...
+declare -A INPUT OUTPUT
+start_program() {
   local input output
   rm -f "$WORK/$1".{in,out}
   mkfifo "$WORK/$1".{in,out}
-  "$JAVA" "${client_flags[@]}" io.claviger.lab.bench.client.CycleLoad "service=$1" "at=$2" "server-pid=$3" <"$WORK/$1.in" >"$WORK/$1.out" &
+  "$JAVA" "${client_flags[@]}" "io.claviger.lab.bench.client.$2" "${@:3}" <"$WORK/$1.in" >"$WORK/$1.out" &
   PIDS+=("$!")
   exec {input}>"$WORK/$1.in" {output}<"$WORK/$1.out"
   INPUT[$1]=$input

@@ -52,7 +52,7 @@ class PostgresUrlTest {
             postgresql://app:secret%00@db/shop                 | U+0000
             postgresql://app:1?secret=x@db/shop                | an option is unknown
             postgresql://db/shop?password=a&secret             | an option is unknown
-            postgresql://app:secret@db/shop?shema=x            | 'shema' is unknown
+            postgresql://app:secret@db/shop?shema=x            | option 'shema' is unknown
             postgresql://app:secret@::1/shop                   | brackets
             postgresql://app:secret@db:99999/shop              | host or port
             postgresql://app:secret@/shop?host=/run/postgresql | Unix domain socket

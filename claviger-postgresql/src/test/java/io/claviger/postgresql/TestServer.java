@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class TestServer implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private static final Path SCRIPT = Path.of(Files.exists(Path.of("lab")) ? "lab/database" : "../lab/database");
+    private static final Path ROOT = Path.of(Files.exists(Path.of("lab")) ? "." : "..").toAbsolutePath();
+    private static final Path SCRIPT = ROOT.resolve("lab/database");
     private static final int MISSING_PROGRAMS = 3;
     private static final AtomicInteger SCHEMAS = new AtomicInteger();
     private static @Nullable TestServer shared;
@@ -58,9 +59,10 @@ final class TestServer implements AutoCloseable {
     }
 
     static TestServer startNewest() {
-        String programs = System.getenv("NEWEST_POSTGRESQL_BIN");
+        String programs = System.getenv()
+                .getOrDefault("NEWEST_POSTGRESQL_BIN", ROOT.resolve("target/tools/postgresql/bin").toString());
         assumeTrue(
-                programs != null, "skipped: NEWEST_POSTGRESQL_BIN does not name the programs of the newest PostgreSQL");
+                Files.isDirectory(Path.of(programs)), "skipped: the newest PostgreSQL is not installed. Run .ci/install");
         return new TestServer("postgresql", Map.of("POSTGRESQL_BIN", programs));
     }
 

@@ -1,0 +1,109 @@
+package io.claviger.lab.bench.client;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.function.Function;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
+import org.springframework.integration.jdbc.lock.DefaultLockRepository;
+import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+
+/** The locks of other libraries in a database, each with its defaults and a pool that has a connection for every thread. */
+final class JdbcPeers implements LockService {
+    private static final int CONNECTIONS = 16;
+
+    private final HikariDataSource pool;
+    private final Function<String, ThreadLock> locks;
+
+    private JdbcPeers(HikariDataSource pool, Function<String, ThreadLock> locks) {
+        this.pool = pool;
+        this.locks = locks;
+    }
+
+    /** Opens ShedLock's JDBC provider, with the database's clock as its manual recommends. It cannot wait for a lock. */
+    static LockService shedLock(String url) {
+        HikariDataSource pool = pool(url);
+        LockProvider provider = new JdbcTemplateLockProvider(JdbcTemplateLockProvider.Configuration.builder()
+                .withJdbcTemplate(new JdbcTemplate(pool))
+                .usingDbTime()
+                .build());
+        return new JdbcPeers(pool, name -> new Shed(provider, name));
+    }
+
+    /** Opens Spring Integration's {@code JdbcLockRegistry}. */
+    static LockService registry(String url) {
+        HikariDataSource pool = pool(url);
+        DefaultLockRepository repository = new DefaultLockRepository(pool);
+        repository.setTransactionManager(new DataSourceTransactionManager(pool));
+        repository.afterPropertiesSet();
+        repository.afterSingletonsInstantiated();
+        JdbcLockRegistry registry = new JdbcLockRegistry(repository);
+        return new JdbcPeers(pool, name -> new Registered(registry.obtain(name)));
+    }
+
+    private static HikariDataSource pool(String url) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(url);
+        pool.setMaximumPoolSize(CONNECTIONS);
+        pool.setMinimumIdle(1);
+        return pool;
+    }
+
+    @Override
+    public ThreadLock open(String name) {
+        return locks.apply(name);
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+
+    private static final class Shed implements ThreadLock {
+        private final LockProvider provider;
+        private final String name;
+        private Optional<SimpleLock> held = Optional.empty();
+
+        Shed(LockProvider provider, String name) {
+            this.provider = provider;
+            this.name = name;
+        }
+
+        @Override
+        public void acquire() {
+            do {
+                held = provider.lock(new LockConfiguration(Instant.now(), name, Duration.ofMinutes(1), Duration.ZERO));
+            } while (held.isEmpty());
+        }
+
+        @Override
+        public void release() {
+            held.orElseThrow().unlock();
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    private record Registered(Lock lock) implements ThreadLock {
+        @Override
+        public void acquire() throws InterruptedException {
+            lock.lockInterruptibly();
+        }
+
+        @Override
+        public void release() {
+            lock.unlock();
+        }
+
+        @Override
+        public void close() {}
+    }
+}
