@@ -22,12 +22,18 @@ final class Backends {
         LockBackendProvider provider = colon < 0 ? null : providers.get(uri.substring(0, colon));
         if (provider == null) {
             throw Reasons.attach(
-                    new IllegalArgumentException("no backend for " + StrayCharacters.quoted(uri)
+                    new IllegalArgumentException("no backend for " + StrayCharacters.quoted(withoutPassword(uri))
                             + ". Expected claviger://HOST (needs the artifact claviger-client),"
+                            + " postgresql://USER@HOST/DATABASE (needs claviger-postgresql),"
                             + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
                             + String.join(", ", providers.keySet())),
                     UrlFailure.UNKNOWN_SCHEME);
         }
         return new BackendClient(provider.open(uri.substring(colon + 1)));
+    }
+
+    /** Returns only the first word of a text that may contain a password. */
+    private static String withoutPassword(String uri) {
+        return uri.contains("@") || uri.contains("=") ? uri.split("[^\\w+]", 2)[0] + "…" : uri;
     }
 }

@@ -44,6 +44,9 @@ final class Database implements AutoCloseable {
     private boolean listening;
     private boolean pooled;
 
+    /** Whether the connection may have another user by now. Guarded by this. */
+    private boolean returned;
+
     private Database(Connection connection, String schema) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName();
         if (!product.equals("PostgreSQL") || !connection.isWrapperFor(PGConnection.class)) {
@@ -153,9 +156,11 @@ final class Database implements AutoCloseable {
     }
 
     /** Closes the socket, from any thread. A call is never cancelled, because a cancelled wait for the standby reports success. */
-    void abort() {
+    synchronized void abort() {
         try {
-            connection.abort(Runnable::run);
+            if (!returned) {
+                connection.abort(Runnable::run);
+            }
         } catch (SQLException alreadyClosed) {
             return;
         }
@@ -163,13 +168,18 @@ final class Database implements AutoCloseable {
 
     @Override
     public void close() throws SQLException {
-        try (connection) {
+        try {
             if (listening) {
                 execute("UNLISTEN *");
                 var unused = connection.unwrap(PGConnection.class).getNotifications();
             }
             connection.setNetworkTimeout(Runnable::run, networkTimeoutMillis);
             connection.setAutoCommit(autoCommit);
+        } finally {
+            synchronized (this) {
+                returned = true;
+            }
+            connection.close();
         }
     }
 }

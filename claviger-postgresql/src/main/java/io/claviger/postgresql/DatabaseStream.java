@@ -50,16 +50,17 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
         inbox.add(ClientFrame.read(new ByteReader(frame.position(frame.position() + Protocol.LENGTH_BYTES)), 0, 0));
     }
 
+    /** With a URL, the driver has its own timeout for the port. Loading the driver and logging in may take longer. */
     @Override
     public boolean isConnecting() {
-        return database == null;
+        return database == null && settings.source() instanceof ConnectionSource.Borrowed;
     }
 
     @Override
     public void end() {
         if (ended.compareAndSet(false, true)) {
             inbox.close();
-            var unused = SystemTime.INSTANCE.schedule(this::abort, isConnecting() ? 0 : LAST_CALLS_NANOS);
+            var unused = SystemTime.INSTANCE.schedule(this::abort, database == null ? 0 : LAST_CALLS_NANOS);
         }
     }
 
@@ -68,7 +69,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
         if (open == null) {
             // Ends the wait for a pool.
             thread.interrupt();
-        } else if (thread.isAlive()) {
+        } else {
             open.abort();
         }
     }
@@ -79,7 +80,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
 
     void awaitEnd() {
         try {
-            TimeUnit.NANOSECONDS.timedJoin(thread, isConnecting() ? 0 : LAST_CALLS_NANOS);
+            TimeUnit.NANOSECONDS.timedJoin(thread, database == null ? 0 : LAST_CALLS_NANOS);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -87,7 +88,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
 
     /** Ends the stream, and tells the client. */
     void fail(Throwable failed) {
-        report(patience.judge(Failures.describe(failed, settings), Failures.repeats(failed) && !isConnecting()));
+        report(patience.judge(Failures.describe(failed, settings), Failures.repeats(failed) && database != null));
     }
 
     private void report(Ending ending) {

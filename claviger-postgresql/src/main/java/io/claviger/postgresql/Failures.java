@@ -16,6 +16,9 @@ final class Failures {
     static final String STANDBY =
             "the server is a standby or read-only. Connect to the primary, or list all hosts in the URL";
 
+    private static final String PASS_PASSWORD =
+            "pass the password with password-file=FILE in the URL, PGPASSWORD or ~/.pgpass";
+
     /** The classes of errors that the same command would cause again: invalid data, a limit, an exception of a function. */
     private static final Set<String> REPEATING_CLASSES = Set.of("22", "23", "54", "P0");
 
@@ -35,7 +38,7 @@ final class Failures {
         }
     }
 
-    /** Returns whether a warning says that the wait for the synchronous standby was cancelled. Other warnings have no such state. */
+    /** Returns whether a warning may say that the wait for the synchronous standby was cancelled. That has no state of its own. */
     static boolean isUnconfirmedCommit(SQLWarning warning) {
         return "01000".equals(warning.getSQLState()) || "57P01".equals(warning.getSQLState());
     }
@@ -60,12 +63,17 @@ final class Failures {
         String schema = PostgresSchema.identifier(settings.schema());
         String option = settings.schema().equals(PostgresSchema.DEFAULT_NAME) ? "" : " --schema " + schema;
         return switch (state(failed)) {
-            case "28P01", "08004" ->
+            case "28P01" ->
+                new Ending(true, line(failed) + ". Check the user, and " + PASS_PASSWORD, ConnectFailure.PASSWORD);
+            // The driver has one state for a missing password and for a server without TLS.
+            case "08004" ->
+                new Ending(true, line(failed) + ". Check sslmode, and " + PASS_PASSWORD, ConnectFailure.PASSWORD);
+            // PgBouncer has one state for all its errors.
+            case "08P01" ->
                 new Ending(
-                        true,
-                        line(failed) + ". Check the user, and pass the password with password-file=FILE in the URL,"
-                                + " PGPASSWORD or ~/.pgpass",
-                        ConnectFailure.PASSWORD);
+                        false,
+                        line(failed) + ". Check that PostgreSQL runs at this host and port. Behind a pooler, also check"
+                                + " the user, the password and the database");
             case "28000" ->
                 new Ending(
                         true, line(failed) + ". Check the user, and the server's pg_hba.conf", ConnectFailure.RIGHTS);

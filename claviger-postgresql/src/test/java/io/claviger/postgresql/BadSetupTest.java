@@ -84,8 +84,12 @@ class BadSetupTest {
             assertThat(admin.lock("a")).isPresent();
             assertThatThrownBy(() -> server.sql("SET ROLE app; SELECT key FROM rights.claim"))
                     .hasMessageContaining("permission denied");
-            assertRefused(() -> admin.unlock("a", Grants.all(), Urgency.NOW), ConnectFailure.RIGHTS, "GRANT ALL ON ALL TABLES");
-            server.sql("GRANT ALL ON ALL TABLES IN SCHEMA rights TO app; GRANT USAGE ON ALL SEQUENCES IN SCHEMA rights TO app");
+            assertRefused(
+                    () -> admin.unlock("a", Grants.all(), Urgency.NOW),
+                    ConnectFailure.RIGHTS,
+                    "GRANT ALL ON ALL TABLES");
+            server.sql(
+                    "GRANT ALL ON ALL TABLES IN SCHEMA rights TO app; GRANT USAGE ON ALL SEQUENCES IN SCHEMA rights TO app");
             assertThat(admin.unlock("a", Grants.all(), Urgency.NOW)).isEqualTo(1);
         }
     }
@@ -106,7 +110,10 @@ class BadSetupTest {
 
     @Test
     void namesAMissingDatabaseOrRole() {
-        assertRefused(TestServer.config(server.url() + "x", "x").build()::connect, ConnectFailure.UNKNOWN_DATABASE, "postgresx");
+        assertRefused(
+                TestServer.config(server.url() + "x", "x").build()::connect,
+                ConnectFailure.UNKNOWN_DATABASE,
+                "postgresx");
         assertRefused(TestServer.config(urlOf("stranger"), "x").build()::connect, ConnectFailure.RIGHTS, "stranger");
     }
 
@@ -122,7 +129,8 @@ class BadSetupTest {
     @Test
     void refusesAnotherKindOfDatabase() {
         DatabaseMetaData other = answering(DatabaseMetaData.class, "getDatabaseProductName", "MariaDB");
-        DataSource source = answering(DataSource.class, "getConnection", answering(Connection.class, "getMetaData", other));
+        DataSource source =
+                answering(DataSource.class, "getConnection", answering(Connection.class, "getMetaData", other));
         assertRefused(PostgresConfig.of(source)::connect, ConnectFailure.NOT_POSTGRESQL, "MariaDB", "needs PostgreSQL");
     }
 
@@ -147,13 +155,22 @@ class BadSetupTest {
             System.setProperty("org.postgresql.pgpassfile", pgpass.toString());
             try {
                 assertRefused(PostgresConfig.of(url, Map.of())::connect, ConnectFailure.PASSWORD, "PGPASSWORD");
-                assertRefused(PostgresConfig.of(url + "&password=s3cr", Map.of())::connect, ConnectFailure.PASSWORD, ".pgpass");
-                PostgresConfig.of(url.replace("test@", "test:s3cr+t%20&%2F%3F%40@"), Map.of()).connect().close();
-                PostgresConfig.of(url + "&password-file=" + file, Map.of("PGPASSWORD", "wrong")).connect().close();
+                assertRefused(
+                        PostgresConfig.of(url + "&password=s3cr", Map.of())::connect,
+                        ConnectFailure.PASSWORD,
+                        ".pgpass");
+                PostgresConfig.of(url.replace("test@", "test:s3cr+t%20&%2F%3F%40@"), Map.of())
+                        .connect()
+                        .close();
+                PostgresConfig.of(url + "&password-file=" + file, Map.of("PGPASSWORD", "wrong"))
+                        .connect()
+                        .close();
                 PostgresConfig.of(url, Map.of("PGPASSWORD", PASSWORD)).connect().close();
                 Files.writeString(pgpass, "127.0.0.1:" + own.port() + ":*:test:" + PASSWORD + "\n");
                 PostgresConfig.of(url, Map.of()).connect().close();
-                PostgresConfig.of(url.replace("@", "@127.0.0.1:" + own.port() + ","), Map.of()).connect().close();
+                PostgresConfig.of(url.replace("@", "@127.0.0.1:" + own.port() + ","), Map.of())
+                        .connect()
+                        .close();
             } finally {
                 System.clearProperty("org.postgresql.pgpassfile");
             }

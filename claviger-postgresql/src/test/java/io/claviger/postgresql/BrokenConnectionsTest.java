@@ -34,7 +34,8 @@ class BrokenConnectionsTest {
     }
 
     private PostgresConfig.Builder through(FaultProxy proxy) {
-        return TestServer.config("postgresql://test@127.0.0.1:" + proxy.address().getPort() + "/postgres", schema);
+        return TestServer.config(
+                "postgresql://test@127.0.0.1:" + proxy.address().getPort() + "/postgres", schema);
     }
 
     @Test
@@ -53,9 +54,12 @@ class BrokenConnectionsTest {
                         while (!done.isDone()) {
                             Lease lease = client.lock("a").acquire();
                             assertThat(inside.incrementAndGet()).isEqualTo(1);
-                            assertThat(lastToken.getAndSet(lease.token().value())).isLessThan(lease.token().value());
+                            assertThat(lastToken.getAndSet(lease.token().value()))
+                                    .isLessThan(lease.token().value());
                             // A write that took effect twice would find its own record.
-                            assertThat(client.keyValues().ifHolding(lease).atomicPut("k" + cycles.get(), Value.text("v"), 0))
+                            assertThat(client.keyValues()
+                                            .ifHolding(lease)
+                                            .atomicPut("k" + cycles.get(), Value.text("v"), 0))
                                     .isPresent();
                             cycles.incrementAndGet();
                             inside.decrementAndGet();
@@ -67,8 +71,11 @@ class BrokenConnectionsTest {
             }
             for (int cut = 0; cut < CUTS; cut++) {
                 int before = cycles.get();
-                proxy.cutAfter(Direction.values()[cut % 2], 1 + 13L * cut, FaultProxy.Ending.RST);
-                TestServer.await("progress", () -> cycles.get() > before + 2 || workers.stream().anyMatch(Future::isDone));
+                proxy.cutAfter(
+                        cut % 2 == 0 ? Direction.TO_SERVER : Direction.TO_CLIENT, 1 + 13L * cut, FaultProxy.Ending.RST);
+                TestServer.await(
+                        "progress",
+                        () -> cycles.get() > before + 2 || workers.stream().anyMatch(Future::isDone));
             }
             proxy.heal();
             done.complete(null);
@@ -84,7 +91,8 @@ class BrokenConnectionsTest {
     @Test
     void S7_aSilentHolderHasStoppedBeforeTheNextGrant() throws Exception {
         try (FaultProxy proxy = proxy();
-                LockClient silent = through(proxy).sessionTtl(Duration.ofSeconds(3)).build().connect();
+                LockClient silent =
+                        through(proxy).sessionTtl(Duration.ofSeconds(3)).build().connect();
                 LockClient other = server.config(schema).build().connect()) {
             Lease first = silent.lock("a").acquire();
             proxy.hold(Direction.TO_SERVER);
@@ -100,9 +108,11 @@ class BrokenConnectionsTest {
 
     @Test
     void aListenerThatWasCutOffReconnects() throws Exception {
-        try (LockClient client = server.config(schema).sessionTtl(Duration.ofMinutes(10)).build().connect()) {
+        try (LockClient client =
+                server.config(schema).sessionTtl(Duration.ofMinutes(10)).build().connect()) {
             Lease held = client.lock("a").acquire();
-            String listener = " FROM pg_stat_activity WHERE query = (SELECT 'LISTEN claviger_' || id FROM " + schema + ".session)";
+            String listener = " FROM pg_stat_activity WHERE query = (SELECT 'LISTEN claviger_' || id FROM " + schema
+                    + ".session)";
             server.await("SELECT count(*) = 1" + listener);
             String pid = server.sql("SELECT pid" + listener);
             server.sql("SELECT pg_terminate_backend(" + pid + ")");

@@ -45,8 +45,10 @@ class DataSourceTest {
             held.renew();
             application.rollback();
 
-            assertThat(server.sql("SELECT until > '" + until + "' FROM " + schema + ".session")).isEqualTo("t");
-            assertThat(server.sql("SELECT count(token) FROM " + schema + ".locks")).isEqualTo("1");
+            assertThat(server.sql("SELECT until > '" + until + "' FROM " + schema + ".session"))
+                    .isEqualTo("t");
+            assertThat(server.sql("SELECT count(token) FROM " + schema + ".locks"))
+                    .isEqualTo("1");
             held.release();
             assertThat(next).succeedsWithin(TestServer.PATIENCE);
         }
@@ -57,14 +59,14 @@ class DataSourceTest {
         server.sql("""
                 SET search_path = %s;
                 ALTER TABLE claim ADD settings text
-                DEFAULT current_setting('transaction_isolation') || ', ' || current_setting('synchronous_commit')"""
-                .formatted(schema));
+                DEFAULT current_setting('transaction_isolation') || ', ' || current_setting('synchronous_commit')""".formatted(schema));
         try (HikariDataSource pool = pool(2)) {
             pool.addDataSourceProperty("options", "-c synchronous_commit=off -c search_path=nowhere");
             try (LockClient client = config(pool).build().connect()) {
                 var unused = client.lock("a").acquire();
 
-                assertThat(server.sql("SELECT settings FROM " + schema + ".claim")).isEqualTo("read committed, on");
+                assertThat(server.sql("SELECT settings FROM " + schema + ".claim"))
+                        .isEqualTo("read committed, on");
             }
         }
     }
@@ -91,7 +93,8 @@ class DataSourceTest {
         };
         try (LockClient client = config(source).build().connect()) {
             client.lock("a").acquire().release();
-            server.await("SELECT count(*) = 1 FROM pg_stat_activity, " + schema + ".session WHERE query = 'LISTEN claviger_' || id");
+            server.await("SELECT count(*) = 1 FROM pg_stat_activity, " + schema
+                    + ".session WHERE query = 'LISTEN claviger_' || id");
         }
 
         TestServer.await("both connections", () -> returned.size() == 2);
@@ -99,7 +102,8 @@ class DataSourceTest {
             try (each) {
                 assertThat(each.getAutoCommit()).isFalse();
                 assertThat(each.getNetworkTimeout()).isEqualTo(77_000);
-                assertThat(TestServer.sql(each, "SELECT pg_listening_channels()")).isEmpty();
+                assertThat(TestServer.sql(each, "SELECT pg_listening_channels()"))
+                        .isEmpty();
                 assertThat(TestServer.sql(each, "SHOW synchronous_commit")).isEqualTo("off");
                 assertThat(TestServer.sql(each, "SHOW enable_seqscan")).isEqualTo("on");
             }

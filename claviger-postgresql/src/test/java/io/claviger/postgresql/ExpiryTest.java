@@ -41,7 +41,11 @@ class ExpiryTest {
     @ValueSource(booleans = {true, false})
     void P5_aWaiterFindsAnExpiredHolderWithoutAnyOtherCall(boolean listens) throws Exception {
         try (Connection connection = DatabaseSpace.prepare(server, schema);
-                LockClient waiter = server.config(schema).listen(listens).sessionTtl(Duration.ofMinutes(10)).build().connect()) {
+                LockClient waiter = server.config(schema)
+                        .listen(listens)
+                        .sessionTtl(Duration.ofMinutes(10))
+                        .build()
+                        .connect()) {
             TestServer.sql(connection, acquireOfSilentSession(connection));
             CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
             advance(connection, "9 s");
@@ -87,7 +91,8 @@ class ExpiryTest {
     void P4_aStepOfTheDatabasesClockEndsALeaseEarly() throws Exception {
         try (Connection connection = DatabaseSpace.prepare(server, schema);
                 LockClient client = server.config(schema).build().connect()) {
-            Lease early = client.lock("a", LockOptions.manualLease(Duration.ofSeconds(100))).acquire();
+            Lease early = client.lock("a", LockOptions.manualLease(Duration.ofSeconds(100)))
+                    .acquire();
 
             advance(connection, "101 s");
 
@@ -103,8 +108,11 @@ class ExpiryTest {
             TestServer.sql(connection, acquireOfSilentSession(connection));
             advance(connection, "9 s");
             renewal.setAutoCommit(false);
-            TestServer.sql(renewal, ("SELECT %s.exchange(id, secret, 1, 1, 'heartbeat', '{}', '{}', '{}')"
-                    + " FROM %s.session WHERE label = 'silent'").formatted(schema, schema));
+            TestServer.sql(
+                    renewal,
+                    ("SELECT %s.exchange(id, secret, 1, 1, 'heartbeat', '{}', '{}', '{}')"
+                                    + " FROM %s.session WHERE label = 'silent'")
+                            .formatted(schema, schema));
             advance(connection, "2 s");
 
             assertThat(client.holders("a")).isEmpty();
@@ -145,7 +153,9 @@ class ExpiryTest {
             TestServer.sql(connection, acquireOfSilentSession(connection));
             try (LockClient client = server.config(schema).build().connect()) {
                 for (int i = 0; i < 150; i++) {
-                    client.lock("kept" + i, LockOptions.atLeast(Duration.ofSeconds(5))).acquire().release();
+                    client.lock("kept" + i, LockOptions.atLeast(Duration.ofSeconds(5)))
+                            .acquire()
+                            .release();
                     client.lock("plain" + i).acquire().release();
                 }
                 var unused = client.keyValues().put("k", Value.text("v"), PutOptions.timeToLive(Duration.ofSeconds(5)));
@@ -154,9 +164,12 @@ class ExpiryTest {
             advance(connection, "11 s");
 
             try (LockClient client = server.config(schema).build().connect()) {
-                TestServer.await("the sweep", () -> TestServer.sql(connection,
-                        "SELECT ARRAY[(SELECT count(*) FROM claim), (SELECT count(*) FROM record), (SELECT count(*) FROM session)]")
-                        .equals("{0,0,1}"));
+                TestServer.await(
+                        "the sweep",
+                        () -> TestServer.sql(
+                                        connection,
+                                        "SELECT ARRAY[(SELECT count(*) FROM claim), (SELECT count(*) FROM record), (SELECT count(*) FROM session)]")
+                                .equals("{0,0,1}"));
                 assertThat(client.holders("a")).isEmpty();
             }
         }

@@ -3,6 +3,7 @@ package io.claviger.postgresql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.LockClient;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
@@ -30,6 +31,15 @@ class PostgresUrlTest {
     }
 
     @Test
+    void aMistypedSchemeDoesNotShowThePassword() {
+        for (String url : List.of("postgre://app:secret@db", "psql://db?password=secret", "host=db password=secret")) {
+            assertThatThrownBy(() -> LockClient.connect(url))
+                    .hasMessageContaining("postgresql://USER@HOST/DATABASE")
+                    .hasMessageNotContaining("secret");
+        }
+    }
+
+    @Test
     void takesWhatTheUrlLacksFromTheEnvironment() {
         Map<String, String> environment = Map.of("PGHOST", "h", "PGPORT", "7", "PGUSER", "u", "PGDATABASE", "d");
         assertThat(PostgresUrl.parse("postgresql://", environment)).hasToString("postgresql://u@h:7/d");
@@ -40,9 +50,11 @@ class PostgresUrlTest {
     void separatesItsOwnOptionsFromThoseOfTheDriver() {
         String url = " 'postgresql://app@db/shop?schema=Jobs&session-ttl=30s&application_name=x&label=a+b&lazy=on'\n";
         PostgresConfig config = PostgresConfig.of(url, Map.of()).toBuilder().build();
-        assertThat(List.of(config.schema(), config.sessionTtl().toString(), config.label())).containsExactly("Jobs", "PT30S", "a+b");
+        assertThat(List.of(config.schema(), config.sessionTtl().toString(), config.label()))
+                .containsExactly("Jobs", "PT30S", "a+b");
         assertThat(config.lazy()).isTrue();
-        assertThat(PostgresUrl.parse(url, Map.of()).properties()).isEqualTo(Map.of("user", "app", "ApplicationName", "x"));
+        assertThat(PostgresUrl.parse(url, Map.of()).properties())
+                .isEqualTo(Map.of("user", "app", "ApplicationName", "x"));
     }
 
     @ParameterizedTest

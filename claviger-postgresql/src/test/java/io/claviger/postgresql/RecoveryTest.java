@@ -37,7 +37,9 @@ class RecoveryTest {
                 server.control("crash");
                 server.control("restart");
 
-                assertThat(second.holders("a")).singleElement().matches(each -> each.token().equals(held.token()));
+                assertThat(second.holders("a"))
+                        .singleElement()
+                        .matches(each -> each.token().equals(held.token()));
                 assertThat(held.isValid()).isTrue();
                 held.release();
                 assertThat(next.get().token()).isGreaterThan(held.token());
@@ -102,11 +104,13 @@ class RecoveryTest {
             Lease missing = client.lock("a").acquire();
             Entry before = client.keyValues().put("k", Value.text("1"));
 
-            server.client("psql", "-X1", "-v", "ON_ERROR_STOP=1", "-c", "DROP SCHEMA " + schema + " CASCADE", "-f", dump);
+            server.client(
+                    "psql", "-X1", "-v", "ON_ERROR_STOP=1", "-c", "DROP SCHEMA " + schema + " CASCADE", "-f", dump);
 
             assertUnavailable(server, schema, ConnectFailure.PAUSED, "restore");
             // The dump has a session that lives for two minutes.
-            assertThat(server.sql("SELECT paused_until > now() + '1 min' FROM " + schema + ".setting")).isEqualTo("t");
+            assertThat(server.sql("SELECT paused_until > now() + '1 min' FROM " + schema + ".setting"))
+                    .isEqualTo("t");
             server.sql("UPDATE " + schema + ".setting SET paused_until = now()");
             assertThat(client.lock("a").acquire().token()).isGreaterThan(missing.token());
             assertThat(missing.isValid()).isFalse();
@@ -120,7 +124,9 @@ class RecoveryTest {
     }
 
     private static void assertUnavailable(TestServer server, String schema, ConnectFailure reason, String advice) {
-        assertThatThrownBy(server.config(schema).connectTimeout(Duration.ofSeconds(3)).build()::connect)
+        assertThatThrownBy(server.config(schema)
+                        .connectTimeout(Duration.ofSeconds(3))
+                        .build()::connect)
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining(advice)
                 .matches(failure -> ConnectFailure.of(failure) == reason);

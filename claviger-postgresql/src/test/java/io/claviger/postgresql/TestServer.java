@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class TestServer implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private static final Path ROOT = Path.of(Files.exists(Path.of("lab")) ? "." : "..").toAbsolutePath();
+    private static final Path ROOT =
+            Path.of(Files.exists(Path.of("lab")) ? "." : "..").toAbsolutePath();
     private static final Path SCRIPT = ROOT.resolve("lab/database");
     private static final int MISSING_PROGRAMS = 3;
     private static final AtomicInteger SCHEMAS = new AtomicInteger();
@@ -60,9 +61,12 @@ final class TestServer implements AutoCloseable {
 
     static TestServer startNewest() {
         String programs = System.getenv()
-                .getOrDefault("NEWEST_POSTGRESQL_BIN", ROOT.resolve("target/tools/postgresql/bin").toString());
+                .getOrDefault(
+                        "NEWEST_POSTGRESQL_BIN",
+                        ROOT.resolve("target/tools/postgresql/bin").toString());
         assumeTrue(
-                Files.isDirectory(Path.of(programs)), "skipped: the newest PostgreSQL is not installed. Run .ci/install");
+                Files.isDirectory(Path.of(programs)),
+                "skipped: the newest PostgreSQL is not installed. Run .ci/install");
         return new TestServer("postgresql", Map.of("POSTGRESQL_BIN", programs));
     }
 

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * So the JVM stays warm while other services have their turns.
  */
 public final class CycleLoad {
-    private static final String USAGE = "CycleLoad service=claviger|redis|postgres|etcd|shedlock|registry at=URI-or-port [server-pid=N]\n"
-            + "each line of the input: " + CycleTurn.USAGE;
+    private static final String USAGE =
+            "CycleLoad service=claviger|redis|postgres|etcd|shedlock|registry at=URI-or-port [server-pid=N]\n"
+                    + "each line of the input: " + CycleTurn.USAGE;
 
     /** Timeout for a thread's last acquire and release. After that the run is given up. */
     private static final long PATIENCE_SECONDS = 30;

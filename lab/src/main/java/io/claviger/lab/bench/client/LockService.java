@@ -37,7 +37,8 @@ interface LockService extends AutoCloseable {
             case "shedlock" -> JdbcPeers.shedLock(address);
             case "registry" -> JdbcPeers.registry(address);
             default ->
-                throw new IllegalArgumentException("service is claviger, redis, postgres, etcd, shedlock or registry, not '" + name + "'");
+                throw new IllegalArgumentException(
+                        "service is claviger, redis, postgres, etcd, shedlock or registry, not '" + name + "'");
         };
     }
 }

@@ -70,6 +70,8 @@ public final class ProcessHandOvers {
             }
             lock.release();
         }
-        return new Result().put("cycles_per_s", cycles / window.seconds()).put("hand_overs_per_s", handOvers / window.seconds());
+        return new Result()
+                .put("cycles_per_s", cycles / window.seconds())
+                .put("hand_overs_per_s", handOvers / window.seconds());
     }
 }
