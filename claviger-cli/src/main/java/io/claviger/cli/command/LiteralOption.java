@@ -4,6 +4,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.SuspectNames;
+import io.claviger.cli.output.LockWords;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -49,6 +50,13 @@ public final class LiteralOption {
     public void refuse(String option, String problem) {
         if (!literal) {
             throw new BadOptionException(option, problem + ". If the value is right, add " + SuspectNames.LITERAL);
+        }
+    }
+
+    /** Refuses the value of an option if it has something like {@code $NAME} or {@code $(NAME)}, as in {@link #refuse}. */
+    public void refuseVariables(String option, String value) {
+        if (value.matches("(?s).*\\$[({A-Za-z_].*")) {
+            refuse(option, LockWords.quoted(value) + " has a variable or a command that was not replaced by its value");
         }
     }
 

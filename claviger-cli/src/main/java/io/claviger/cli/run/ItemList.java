@@ -52,11 +52,15 @@ final class ItemList {
             throw new BadOptionException(OPTION, shown + " is invalid: " + invalid.getMessage());
         }
         items.forEach(literal::check);
+        literal.refuseVariables(OPTION, text);
         if (items.size() == 1 && items.get(0).matches(".*[ ;|，、].*")) {
             literal.refuse(OPTION, shown + " would be a single item. Separate the items with commas");
         }
         if (text.strip().matches("\\[[^\\]]*\\]|\\{[^}]*\\}")) {
             literal.refuse(OPTION, shown + " has brackets, which would be part of the items. Leave them out");
+        }
+        if (text.matches("(?s).*\\{[^{}]*(,|\\.\\.)[^{}]*\\}.*")) {
+            literal.refuse(OPTION, shown + " has braces that are not expanded. Write each item, with commas between");
         }
         return items;
     }

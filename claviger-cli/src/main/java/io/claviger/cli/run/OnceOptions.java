@@ -123,9 +123,7 @@ final class OnceOptions {
         if (meant != null) {
             literal.refuse(ONCE, shown + " would run the job once, and never again. Write --once-per " + meant);
         }
-        if (text.matches("(?s).*\\$[({A-Za-z_].*")) {
-            literal.refuse(ONCE, shown + " has a variable or a command that was not replaced by its value");
-        }
+        literal.refuseVariables(ONCE, text);
     }
 
     private static CalendarPeriod period(String word) {
