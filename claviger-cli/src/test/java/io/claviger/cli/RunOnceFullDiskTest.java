@@ -21,9 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a one-time job whose records cannot be written. */
 class RunOnceFullDiskTest {
     private final AtomicInteger writesLeft = new AtomicInteger();
+    private final LockClient local = LockClient.connect("local:" + UUID.randomUUID());
 
     private InJvm run(String... command) {
-        LockBackend backend = LockClient.connect("local:" + UUID.randomUUID()).backend();
+        LockBackend backend = local.backend();
         KeyValueBackend records = backend.keyValues();
         KeyValueBackend filling = replacing(
                 KeyValueBackend.class,
@@ -75,5 +76,14 @@ class RunOnceFullDiskTest {
         host.signal(Signals.Kind.TERM);
         assertThat(host.status()).isEqualTo(120);
         assertThat(host.err()).contains("may run again");
+    }
+
+    @Test
+    @Tag("full")
+    void O4_aLossAfterTheEndOfTheJobIsNotReportedAsALossDuringIt() throws Exception {
+        InJvm host = unrecordedSuccess();
+        local.close();
+        assertThat(host.status()).as(host.err()).isEqualTo(120);
+        assertThat(host.err()).contains("may run again").doesNotContain("before the command ended");
     }
 }

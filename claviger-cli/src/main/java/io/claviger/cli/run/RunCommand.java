@@ -180,7 +180,13 @@ public final class RunCommand extends CliCommand {
             holder.giveBackLost(leases);
             return ExitCodes.LOST;
         }
+        boolean heldToTheEnd = !leases.validity().isZero();
         int result = attempts.ended(status, supervisor.firstSignal().or(holder::pendingSignal));
+        if (heldToTheEnd && leases.validity().isZero()) {
+            // The loss came while the result was being recorded, so the command was not affected.
+            holder.giveBackLost(leases);
+            return result;
+        }
         holder.report(leases, status);
         return holder.release(leases, "the command") ? result : ExitCodes.LOST;
     }
