@@ -239,6 +239,16 @@ class RunOnceTest {
     }
 
     @Test
+    void aCallerThatForgetsTheItemsOfAPoolIsToldTheOption() throws Exception {
+        try (Lease held = others.pool("gpus", List.of("a", "b")).acquire()) {
+            InJvm job = run("gpus", "true");
+            assertThat(job.status()).isEqualTo(123);
+            assertThat(job.err()).contains("--one-of for a pool");
+            assertThat(held.isValid()).isTrue();
+        }
+    }
+
+    @Test
     void theVariablesOfAJobCauseNoWarning_andSetNoOption() throws Exception {
         Map<String, String> inherited =
                 Map.of("CLAVIGER_ATTEMPT", "2", "CLAVIGER_ONCE_KEY", "v1", "CLAVIGER_SLOT", "a");

@@ -273,7 +273,8 @@ final class Holder implements AutoCloseable {
             boolean otherKind = selection.isPlain() && Reasons.has(failure, Rejection.CAPACITY_MISMATCH);
             say.accept(message
                     + (otherKind
-                            ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore"
+                            ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore,"
+                                    + " --one-of for a pool"
                             : ""));
             return new EndedException(ExitCodes.NOT_GRANTED);
         }
