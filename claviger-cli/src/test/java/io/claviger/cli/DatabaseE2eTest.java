@@ -152,7 +152,7 @@ class DatabaseE2eTest {
         String url = install("paused", "--grant", "app");
         sql("UPDATE paused.setting SET paused_until = now() + '1 h'");
         InJvm waiting = start(url, "hold --connect-timeout 2s nightly");
-        assertThat(run(0, url, "why nightly")).contains("cannot be granted yet", "fail-over");
+        assertThat(run(0, url, "why --connect-timeout 4s nightly")).contains("cannot be granted yet: the locks pause");
         assertThat(run(125, url, "run --no-wait --connect-timeout 3s nightly -- true"))
                 .contains("fail-over");
         assertThat(waiting.running()).as(waiting.err()).isTrue();

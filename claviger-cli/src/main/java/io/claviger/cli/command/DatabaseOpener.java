@@ -12,14 +12,12 @@ import io.claviger.postgresql.PostgresConfig;
 import java.io.File;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Opens clients of PostgreSQL databases. This class is separate so that commands for servers do not load the driver. */
 public final class DatabaseOpener {
     /** The default pause of a database after a fail-over. A longer session lengthens the pause for all clients. */
     private static final Duration DEFAULT_PAUSE = Duration.ofSeconds(30);
-
-    /** A client repeats its attempt during a pause until its connect timeout. */
-    private static final Duration PAUSE_PROBE = Duration.ofSeconds(1);
 
     /** The system property that names the driver's {@code .pgpass}. */
     private static final String PGPASS = "org.postgresql.pgpassfile";
@@ -55,19 +53,18 @@ public final class DatabaseOpener {
 
     /**
      * Describes the pause after a fail-over; empty if the database grants locks. <b>Blocks</b>: only the attempt to open a
-     * session shows the pause.
+     * session shows the pause, and it lasts for the connect timeout.
      */
     public static Optional<String> pause(Connection connection) {
         try {
-            config(connection).toBuilder()
-                    .connectTimeout(PAUSE_PROBE)
-                    .build()
-                    .connect()
-                    .close();
+            open(connection).close();
             return Optional.empty();
         } catch (ClavigerException failed) {
-            return Optional.ofNullable(failed.getMessage())
-                    .filter(message -> ConnectFailure.of(failed) == ConnectFailure.PAUSED);
+            // The caller has reached the database, and has its name.
+            String start = "^.*?" + Pattern.quote(name(connection) + ": ");
+            return ConnectFailure.of(failed) == ConnectFailure.PAUSED
+                    ? Optional.of(String.valueOf(failed.getMessage()).replaceFirst(start, ""))
+                    : Optional.empty();
         }
     }
 
