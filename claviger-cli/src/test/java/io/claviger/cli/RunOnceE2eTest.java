@@ -63,6 +63,25 @@ class RunOnceE2eTest {
     }
 
     @Test
+    void O5_aDayWithTwoTimesHalfPastTwoHasOneRun_andMidnightBeginsTheNext() throws Exception {
+        JobServer.assumeLinuxWith("faketime");
+        assertThat(keyAt("2026-10-25 00:30 UTC")).isEqualTo("2026-10-25\n");
+        assertThat(keyAt("2026-10-25 01:30 UTC")).isEmpty();
+        assertThat(keyAt("2026-10-25 23:00:01 UTC")).isEqualTo("2026-10-26\n");
+    }
+
+    /** Starts a daily job in central Europe at a time, and returns its key if it has run. */
+    private String keyAt(String time) throws Exception {
+        List<String> words = new ArrayList<>(List.of("faketime", time));
+        words.addAll(server.wrapper("run", "job", "--once-per", "day"));
+        words.addAll(List.of("printenv", "CLAVIGER_ONCE_KEY"));
+        Program.Result result =
+                start(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"), words).await();
+        assertThat(result.status()).as(result.err()).isZero();
+        return result.out();
+    }
+
+    @Test
     void O4_aJobThatHasLostItsLockIsNoSuccess_andPassesNoOptionOn() throws Exception {
         String script = "trap 'exit 0' TERM; echo \"[$CLAVIGER_ONCE$CLAVIGER_ATTEMPTS]\"; sleep 600 & wait";
         Program host = host(Map.of("CLAVIGER_ONCE", "v1", "CLAVIGER_ATTEMPTS", "2"), script)

@@ -191,6 +191,9 @@ class RunOnceTest {
         InJvm host = run(Map.of("TZ", "Europe/Berln"), "--once-per week job", "true");
         assertThat(host.status()).isZero();
         assertThat(host.err()).contains("no time zone 'Europe/Berln'");
+        InJvm city = run(Map.of("TZ", "Berlin"), "--once-per week job", "true");
+        assertThat(city.status()).isZero();
+        assertThat(city.err()).contains("no time zone 'Berlin'");
     }
 
     @Test

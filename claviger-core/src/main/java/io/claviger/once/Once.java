@@ -296,8 +296,7 @@ public final class Once {
     private static JobRun readable(Entry record) {
         return JobRun.of(record)
                 .orElseThrow(() -> new RejectedException("the record '" + record.key()
-                        + "' is damaged or comes from a newer version, so the job was not started."
-                        + " Upgrade Claviger, or delete the record to let the job run"));
+                        + "' is damaged or comes from a newer version. Upgrade Claviger, or forget the run"));
     }
 
     private JobRun next(String current, Optional<JobRun> previous, Lease lease) {

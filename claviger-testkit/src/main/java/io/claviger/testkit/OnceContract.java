@@ -220,6 +220,6 @@ abstract class OnceContract extends MinimumTimeContract {
         assertThat(JobRuns.of(b).last(name(""), 2)).extracting(JobRun::key).containsExactly("b", "a");
         assertThat(failure(a.once(name("x"), "mine").begin(take(a.lock(name("x"))))))
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining("was not started");
+                .hasMessageContaining("forget the run");
     }
 }

@@ -43,7 +43,7 @@ public final class HostCalendar {
         String directory = environment.getOrDefault(ZONE_DIRECTORY, "");
         return Optional.ofNullable(environment.get(ZONE))
                 .map(zone -> zone.replaceFirst("^:", ""))
-                .filter(zone -> zone.contains("/") && !zone.contains(","))
+                .filter(zone -> zone.contains("/") ? !zone.contains(",") : zone.matches("(?!UTC$|GMT$)\\D+"))
                 .filter(zone -> !(zone.startsWith("/")
                                 ? new File(zone)
                                 : new File(directory.isEmpty() ? "/usr/share/zoneinfo" : directory, zone))
@@ -53,6 +53,8 @@ public final class HostCalendar {
     private static Optional<ZonedDateTime> ask(String program, Map<String, String> environment) {
         ProcessBuilder date =
                 new ProcessBuilder(program, "+%Y-%m-%dT%H:%M:%S%z").redirectError(ProcessBuilder.Redirect.DISCARD);
+        // With a preloaded library such as faketime's, the command sees another date than this JVM.
+        date.environment().putAll(CallerEnvironment.variables());
         date.environment().put("LC_ALL", "C");
         for (String variable : List.of(ZONE, ZONE_DIRECTORY)) {
             date.environment().compute(variable, (name, inherited) -> environment.get(name));
