@@ -9,9 +9,9 @@ import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.sql.Types;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.PGNotification;
@@ -32,6 +32,9 @@ final class Database implements AutoCloseable {
      */
     record Settings(ConnectionSource source, String schema, Optional<Boolean> listen, Duration connectTimeout) {}
 
+    /** An array of commands. It is bound as text, because a prepared statement would keep the id of its type over a restore. */
+    record Batch(String literal) {}
+
     /** Reads the result of a query. */
     interface Reader<T> {
         T read(ResultSet rows) throws SQLException;
@@ -42,7 +45,7 @@ final class Database implements AutoCloseable {
     private final boolean autoCommit;
     private final int networkTimeoutMillis;
     private boolean listening;
-    private boolean pooled;
+    private boolean pooled = true;
 
     /** Whether the connection may have another user by now. Guarded by this. */
     private boolean returned;
@@ -95,7 +98,7 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Returns whether {@link #check} has found a pooler, which may lose notifications. */
+    /** Returns whether there may be a pooler, which loses notifications. {@link #check} finds that out. */
     boolean isPooled() {
         return pooled;
     }
@@ -103,25 +106,33 @@ final class Database implements AutoCloseable {
     /** Calls a procedure, which commits, and returns its result. */
     String call(String procedure, @Nullable Object... arguments) throws SQLException {
         return run(
-                "CALL " + invocation(procedure, arguments.length),
+                "CALL " + invocation(procedure, arguments),
                 row -> row.next() ? Objects.requireNonNullElse(row.getString(1), "") : "",
                 arguments);
     }
 
     <T> T query(String function, Reader<T> reader, @Nullable Object... arguments) throws SQLException {
-        return run("SELECT * FROM " + invocation(function, arguments.length), reader, arguments);
+        return run("SELECT * FROM " + invocation(function, arguments), reader, arguments);
     }
 
-    private String invocation(String routine, int arguments) {
-        return schema + "." + routine + "(" + String.join(",", Collections.nCopies(arguments, "?")) + ")";
+    private String invocation(String routine, @Nullable Object[] arguments) {
+        StringJoiner text = new StringJoiner(",", schema + "." + routine + "(", ")");
+        for (Object argument : arguments) {
+            text.add(argument instanceof Batch ? "?::text::" + schema + ".command[]" : "?");
+        }
+        return text.toString();
     }
 
     private <T> T run(String sql, Reader<T> reader, @Nullable Object... arguments) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
-            // A named statement would be missing on the next connection of a pooler. The routines cache their plans.
-            statement.unwrap(PGStatement.class).setPrepareThreshold(0);
+            if (pooled) {
+                // A named statement would be missing on the pooler's next connection.
+                statement.unwrap(PGStatement.class).setPrepareThreshold(0);
+            }
             for (int i = 0; i < arguments.length; i++) {
-                if (arguments[i] instanceof String literal) {
+                if (arguments[i] instanceof Batch batch) {
+                    statement.setString(i + 1, batch.literal());
+                } else if (arguments[i] instanceof String literal) {
                     // The routine determines the type.
                     statement.setObject(i + 1, literal, Types.OTHER);
                 } else {

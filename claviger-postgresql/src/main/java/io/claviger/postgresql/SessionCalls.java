@@ -187,7 +187,7 @@ final class SessionCalls implements AutoCloseable {
                 attachment,
                 acknowledged,
                 purpose,
-                Commands.array(commands),
+                new Database.Batch(Commands.array(commands)),
                 Commands.keys(waiting),
                 Commands.keys(verifies ? holding.keySet() : Set.of())));
         callNanos = System.nanoTime() - begun;

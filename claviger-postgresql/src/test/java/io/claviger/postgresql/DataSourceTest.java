@@ -71,6 +71,21 @@ class DataSourceTest {
         }
     }
 
+    @Test
+    void aPooledConnectionStillWorksAfterTheSchemaWasInstalledAnew() throws Exception {
+        try (HikariDataSource pool = pool(1)) {
+            for (int round = 0; round < 2; round++) {
+                try (LockClient client = config(pool).listen(false).build().connect()) {
+                    // Enough calls for the driver to prepare its statement.
+                    for (int i = 0; i < 10; i++) {
+                        client.lock("a").tryAcquire().orElseThrow().release();
+                    }
+                }
+                server.sql("DROP SCHEMA " + schema + " CASCADE; " + PostgresSchema.sql(schema));
+            }
+        }
+    }
+
     /** The data source of this test resets nothing itself. */
     @Test
     void returnsItsConnectionsAsTheyWere() throws Exception {

@@ -77,7 +77,7 @@ final class DatabaseSpace implements ContractBackend {
 
     @Override
     public void advance(Duration by) {
-        long step = lease().toNanos() / 20;
+        long step = lease().toNanos() / 10;
         for (long left = by.toNanos(); left > 0; left -= step) {
             long nanos = Math.min(step, left);
             sql("UPDATE now SET now = later(now, " + nanos + ")");
@@ -93,6 +93,8 @@ final class DatabaseSpace implements ContractBackend {
         try (RemoteAdmin admin = TestServer.config(url, schema).build().connectAdmin()) {
             admin.unlock(name, RemoteAdmin.Grants.all(), RemoteAdmin.Urgency.WHEN_SAFE);
         }
+        // Without notifications, the holder would notice only at its next heartbeat (P5), and no time passes here.
+        connectors.forEach(PostgresConnector::poll);
     }
 
     @Override
