@@ -39,6 +39,8 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
     /** A question mark without an option behind it belongs to a password. */
     private static final Pattern QUERY = Pattern.compile("\\?(?=[\\w-]+=|[^@]*$)");
 
+    private static final Pattern PASSWORD_OPTION = Pattern.compile("(?i)password=");
+
     private static final List<String> OPTIONS =
             List.of("session-ttl", "connect-timeout", "label", "lazy", "schema", "listen", "password-file");
 
@@ -104,6 +106,7 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
     }
 
     private static void readPlace(String place, Map<String, String> values) {
+        refusePasswordOption(place);
         int at = place.lastIndexOf('@');
         String[] userAndPassword = place.substring(0, Math.max(0, at)).split(":", 2);
         complete(values, "user", decode(userAndPassword[0]));
@@ -119,6 +122,9 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
         for (String pair : query.split("&", -1)) {
             String[] nameAndValue = pair.split("=", 2);
             String name = DRIVER_NAMES.getOrDefault(nameAndValue[0], nameAndValue[0]);
+            if (nameAndValue.length == 2 && !name.endsWith("password")) {
+                refusePasswordOption(nameAndValue[1]);
+            }
             if (OPTIONS.contains(name)) {
                 own.add(pair);
             } else if (nameAndValue.length == 2 && (PARTS.contains(name) || PGProperty.forName(name) != null)) {
@@ -134,6 +140,14 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
             maySpill |= name.endsWith("password");
         }
         return own.length() == 0 ? AddressOptions.none() : AddressOptions.parse(own.toString(), "a database", OPTIONS);
+    }
+
+    /** Behind a wrong separator, the password would become a part of a name that messages show, such as that of the database. */
+    private static void refusePasswordOption(String part) {
+        if (PASSWORD_OPTION.matcher(part).find()) {
+            throw invalid(
+                    "password= is in the wrong place. Write ? before the first option, and & before each other one");
+        }
     }
 
     private static List<ServerAddress> hosts(String hosts, String ports) {

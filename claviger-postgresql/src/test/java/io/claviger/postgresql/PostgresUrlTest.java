@@ -22,6 +22,8 @@ class PostgresUrlTest {
             postgresql://app:se/c@r?et@db/shop?sslmode=require      | postgresql://app@db:5432/shop          | se/c@r?et
             postgresql:///shop?host=a,b&port=1,2&user=me@corp       | postgresql://me@corp@a:1,b:2/shop      |
             jdbc:postgresql://db/shop?user=app&password=s+t&ssl     | postgresql://app@db:5432/shop          | s t
+            postgresql://app@db/shop?password=password=             | postgresql://app@db:5432/shop          | password=
+            postgresql://app:password%3D@db/shop                    | postgresql://app@db:5432/shop          | password=
             postgresql://app@db/?target_session_attrs=any&dbname=x  | postgresql://app@db:5432/x             |
             """)
     void readsTheFormsOfLibpqAndJdbc(String url, String shown, String password) {
@@ -73,6 +75,12 @@ class PostgresUrlTest {
             postgresql://app:secret@db/shop?session-ttl=0      | 1 s and 10 min
             postgresql://app:secret@db/shop?schema=a$$b        | invalid schema name
             postgresql://app:secret@db/shop?schema=            | lacks a value
+            postgresql://app@db/shop&password=secret           | wrong place
+            postgresql://app@db/shop&password=a@secret         | wrong place
+            jdbc:postgresql://db/shop;Password=secret          | wrong place
+            jdbc:postgresql://db/shop?user=a;password=secret   | wrong place
+            postgresql://app@db/shop?schema=a?password=secret  | wrong place
+            postgresql://app@db/shop?label=a,password=secret   | wrong place
             """)
     void namesTheMistakeButNotThePassword(String url, String problem) {
         assertThatThrownBy(() -> PostgresConfig.of(url, Map.of()))
