@@ -86,6 +86,7 @@
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.62.0</playwright.version>
     <postgresql.version>42.7.7</postgresql.version>
+    <checker-qual.version>3.49.3</checker-qual.version>
     <protobuf.version>3.25.9</protobuf.version>
     <hikari.version>7.1.0</hikari.version>
     <shedlock.version>7.10.1</shedlock.version>

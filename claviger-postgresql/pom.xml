@@ -32,6 +32,13 @@
       <artifactId>postgresql</artifactId>
     </dependency>
     <dependency>
+      <!-- The annotations of the driver's classes, which javac looks for. The driver brings them only at run time. -->
+      <groupId>org.checkerframework</groupId>
+      <artifactId>checker-qual</artifactId>
+      <version>${checker-qual.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-test</artifactId>
       <scope>test</scope>

@@ -70,7 +70,7 @@ final class AdminCalls {
             String schema = PostgresSchema.identifier(settings.schema());
             throw new Failures.Known(
                     ConnectFailure.RIGHTS,
-                    "this role may not unlock. Connect as the owner of the schema, or let the owner run: GRANT ALL ON ALL"
+                    "this role may not unlock. Connect as the owner of the schema, or let the owner run this with the name of the role: GRANT ALL ON ALL"
                             + " TABLES IN SCHEMA " + schema + " TO ROLE; GRANT USAGE ON ALL SEQUENCES IN SCHEMA "
                             + schema
                             + " TO ROLE");

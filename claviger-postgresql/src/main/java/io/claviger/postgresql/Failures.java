@@ -10,6 +10,8 @@ import java.sql.SQLWarning;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /** Describes in one line why a call of the database failed, and how to fix it. Decides by the SQLSTATE. */
 final class Failures {
@@ -92,8 +94,13 @@ final class Failures {
             case "42501" ->
                 new Ending(
                         true,
-                        line(failed) + ". As the owner of the schema, run: GRANT USAGE ON SCHEMA " + schema
-                                + " TO ROLE; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA " + schema + " TO ROLE",
+                        line(failed)
+                                + (isOfLogin(failed)
+                                        ? ". As the owner of the database, GRANT CONNECT on it to this role"
+                                        : ". As the owner of the schema, run this with the name of the role: GRANT USAGE"
+                                                + " ON SCHEMA " + schema + " TO ROLE; GRANT EXECUTE ON ALL FUNCTIONS IN"
+                                                + " SCHEMA " + schema + " TO ROLE. Or use: claviger schema" + option
+                                                + " --grant ROLE"),
                         ConnectFailure.RIGHTS);
             case "25006" -> new Ending(false, STANDBY, ConnectFailure.STANDBY);
             case "53300" ->
@@ -102,6 +109,11 @@ final class Failures {
             case "53100", "53200" -> new Ending(false, line(failed), ConnectFailure.OTHER, true);
             default -> ofConnection(failed);
         };
+    }
+
+    private static boolean isOfLogin(Throwable failed) {
+        ServerErrorMessage details = failed instanceof PSQLException refusal ? refusal.getServerErrorMessage() : null;
+        return details != null && "CheckMyDatabase".equals(details.getRoutine());
     }
 
     private static Ending ofConnection(Throwable failed) {
@@ -120,7 +132,9 @@ final class Failures {
                         ConnectFailure.UNTRUSTED_CERTIFICATE);
             }
         }
-        String advice = state(failed).startsWith("08") ? ". Check that PostgreSQL runs at this host and port" : "";
+        String advice = state(failed).startsWith("08")
+                ? ". Check that PostgreSQL runs at this host and port, and that sslmode and sslrootcert fit it"
+                : "";
         return new Ending(repeats(failed), line(failed) + advice);
     }
 

@@ -95,6 +95,15 @@ class BadSetupTest {
     }
 
     @Test
+    void aRoleThatMayNotConnectIsToldTheRight() {
+        server.sql("CREATE ROLE guest LOGIN");
+        server.sql("REVOKE CONNECT ON DATABASE template1 FROM PUBLIC");
+        PostgresConfig guest = TestServer.config(urlOf("guest").replaceFirst("/postgres$", "/template1"), "any")
+                .build();
+        assertRefused(guest::connect, ConnectFailure.RIGHTS, "GRANT CONNECT");
+    }
+
+    @Test
     void installsOnceUnderAnyNameAndBesideNoOtherObjects(@TempDir Path folder) throws Exception {
         String name = "My \"locks\"; -- it's ? :x \\q";
         Path file = Files.writeString(folder.resolve("schema.sql"), PostgresSchema.sql(name));
