@@ -118,6 +118,26 @@ class RecoveryTest {
         }
     }
 
+    @Test
+    void P3_thePauseCoversTheLongestSession_evenIfTheBackupHasNone(@TempDir Path folder) throws Exception {
+        TestServer server = TestServer.shared();
+        String schema = server.install();
+        String dump = folder.resolve("dump.sql").toString();
+        server.config(schema)
+                .sessionTtl(Duration.ofMinutes(10))
+                .build()
+                .connect()
+                .close();
+        server.await("SELECT count(*) = 0 FROM " + schema + ".session");
+        server.client("pg_dump", "--schema", schema, "--file", dump);
+
+        server.client("psql", "-X1", "-v", "ON_ERROR_STOP=1", "-c", "DROP SCHEMA " + schema + " CASCADE", "-f", dump);
+
+        assertThat(server.sql("SELECT " + schema + ".sweep()")).isEqualTo("f");
+        assertThat(server.sql("SELECT paused_until > now() + '5 min' FROM " + schema + ".setting"))
+                .isEqualTo("t");
+    }
+
     private static PostgresConfig ofBoth(TestServer first, TestServer second, String schema) {
         String url = "postgresql://test@127.0.0.1:" + first.port() + ",127.0.0.1:" + second.port() + "/postgres";
         return TestServer.config(url, schema).build();
