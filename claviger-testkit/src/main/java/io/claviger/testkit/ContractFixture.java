@@ -40,8 +40,13 @@ abstract class ContractFixture {
     LockClient b;
     LockClient c;
 
-    /** Creates an empty space of locks. */
-    protected abstract ContractBackend openBackend();
+    /**
+     * Creates an empty space of locks. Only {@link LockClientContract} declares this abstract. After a new class in the
+     * chain of contracts, japicmp would take an abstract method here for a new one.
+     */
+    protected ContractBackend openBackend() {
+        throw new UnsupportedOperationException("extend LockClientContract");
+    }
 
     @BeforeEach
     final void open() {
