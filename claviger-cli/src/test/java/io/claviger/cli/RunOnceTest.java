@@ -207,7 +207,7 @@ class RunOnceTest {
                 .hasLineCount(3)
                 .containsPattern("^NAME +KEY +STATE +HOST +ATTEMPTS +STARTED .* +DURATION")
                 .containsPattern("db/job +v2 +succeeded .*\ndb/job +v1 +failed \\(7\\) .*\n");
-        assertThat(command("once ls --json --last 1", 0).out())
+        assertThat(command("once ls --json --per-job 1", 0).out())
                 .contains("\"name\":\"db/job\",\"key\":\"v2\",\"state\":\"succeeded\"", "\"key\":\"a/b\"")
                 .doesNotContain("v1");
         command("once forget other a/b", 0);

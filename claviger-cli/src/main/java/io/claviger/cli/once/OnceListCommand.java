@@ -46,7 +46,7 @@ final class OnceListCommand extends RunsCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    @Option(name = "--last", label = "5", description = "the number of runs of each job")
+    @Option(name = "--per-job", label = "5", description = "the number of runs of each job")
     private int last = 5;
 
     @Argument(label = "PREFIX", optional = true)
