@@ -29,7 +29,8 @@ class ServerArchitectureTest {
             "history durable",
             "metrics",
             "sequencer",
-            "net security log");
+            "net security log",
+            "access");
 
     private static final DescribedPredicate<JavaClass> SETTINGS = belongToAnyOf(
             ServerConfig.class,

@@ -1,0 +1,206 @@
+package io.claviger.server.access;
+
+import io.claviger.internal.StrayCharacters;
+import io.claviger.server.access.AccessYaml.Entry;
+import io.claviger.server.access.AccessYaml.Item;
+import io.claviger.server.access.Identity.Credentials;
+import io.claviger.server.access.Identity.Limits;
+import io.claviger.tls.BadSecurityFileException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.nodes.Node;
+
+/** Translates the YAML of an access file into identities, and refuses everything else. Reads one file. */
+final class AccessParser {
+    private static final Pattern HASH = Pattern.compile(AccessRules.HASH_PREFIX + "[0-9a-f]{64}");
+    private static final String EMPTY_PASSWORD = AccessRules.hash("");
+
+    /** Has no leading zero, which older versions of YAML take for an octal number. */
+    private static final Pattern AMOUNT = Pattern.compile("([1-9][0-9]{0,17}) ?([A-Za-z]*)");
+
+    private static final Map<String, Long> COUNT = Map.of("", 1L);
+    private static final Map<String, Long> BYTES =
+            Map.of("", 1L, "B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30);
+
+    private final AccessYaml yaml;
+    private final boolean clientCa;
+
+    /** The line of each credential so far, by its kind and its value. */
+    private final Map<List<String>, Integer> credentialLines = new HashMap<>();
+
+    AccessParser(AccessYaml yaml, boolean clientCa) {
+        this.yaml = yaml;
+        this.clientCa = clientCa;
+    }
+
+    List<Identity> identities(byte[] content) throws BadSecurityFileException {
+        // A file that is being overwritten is empty for a moment, so that must not mean that all clients are refused.
+        Node root = yaml.root(yaml.text(content))
+                .orElseThrow(() -> yaml.bad(
+                        0, "is empty. Add an identity with: claviger access add. For no identities, write {}"));
+        List<Identity> identities = new ArrayList<>();
+        for (Entry entry : yaml.entries(root, "identity", "expected the name of an identity and a colon")) {
+            if (identities.size() == AccessRules.MAX_IDENTITIES) {
+                throw yaml.bad(entry.line(), "more than " + AccessRules.MAX_IDENTITIES + " identities. Remove some");
+            }
+            identities.add(identity(entry));
+        }
+        return identities;
+    }
+
+    private Identity identity(Entry entry) throws BadSecurityFileException {
+        String name = at(entry.line(), () -> Identity.checkName(entry.key()));
+        List<String> passwords = List.of();
+        List<String> certificates = List.of();
+        List<String> users = List.of();
+        List<Permission> permissions = List.of();
+        Limits limits = Limits.NONE;
+        String fields = "passwords, certificates, users, limits and allow";
+        String expected = "expected the fields of the identity " + name + ", indented. The fields are " + fields;
+        for (Entry field : yaml.entries(yaml.value(entry), "field", expected)) {
+            switch (field.key()) {
+                case "passwords" -> passwords = passwords(field);
+                case "certificates" -> certificates = certificates(field);
+                case "users" -> users = names(field, "user");
+                case "limits" -> limits = limits(field);
+                case "allow" -> permissions = permissions(field);
+                default -> throw unknown(field, "field", fields);
+            }
+        }
+        return new Identity(name, new Credentials(passwords, certificates, users), permissions, limits);
+    }
+
+    private List<String> passwords(Entry field) throws BadSecurityFileException {
+        String expected = "a password must be written as sha256: and 64 hexadecimal digits, never in clear text."
+                + " Create one with: claviger access add";
+        List<String> hashes = new ArrayList<>();
+        for (Item item : yaml.items(field, expected)) {
+            String hash = StrayCharacters.trim(item.text()).toLowerCase(Locale.ROOT);
+            if (!HASH.matcher(hash).matches()) {
+                throw yaml.bad(item.line(), expected);
+            }
+            if (hash.equals(EMPTY_PASSWORD)) {
+                throw yaml.bad(
+                        item.line(), "this is the hash of an empty password. Create one with: claviger access add");
+            }
+            requireNew("password", hash, field, item);
+            hashes.add(hash);
+        }
+        return hashes;
+    }
+
+    private List<String> certificates(Entry field) throws BadSecurityFileException {
+        List<String> names = names(field, "certificate");
+        if (!clientCa && !names.isEmpty()) {
+            throw yaml.bad(
+                    field.line(),
+                    "'certificates' needs a server that verifies them. Start it with --client-ca, or remove the field");
+        }
+        return names;
+    }
+
+    private List<String> names(Entry field, String kind) throws BadSecurityFileException {
+        List<String> names = new ArrayList<>();
+        for (Item item : yaml.items(field, "expected a list of names, as in " + field.key() + ": [a, b]")) {
+            String name = at(item.line(), () -> checkCredential(kind, item.text()));
+            requireNew(kind, kind.equals("user") ? name : AccessRules.certificateKey(name), field, item);
+            names.add(name);
+        }
+        return names;
+    }
+
+    /** Returns the name of a {@code certificate} or a {@code user}, if it can match a client as it is written. */
+    static String checkCredential(String kind, String name) {
+        String subject = "the " + kind + " " + StrayCharacters.quoted(name);
+        StrayCharacters.describe(name).ifPresent(stray -> {
+            throw new IllegalArgumentException(subject + " " + stray + ". Write only the name");
+        });
+        if (name.isEmpty() || name.chars().anyMatch(c -> c == '*' || c == ',' || Character.isISOControl(c))) {
+            throw new IllegalArgumentException(subject + " is not one exact name. List each name, as in [a, b]");
+        }
+        if (name.matches("(?i)(CN=|DNS:|URI:).*")) {
+            throw new IllegalArgumentException(subject + " begins with its type. Write only the name");
+        }
+        return name;
+    }
+
+    private void requireNew(String kind, String value, Entry field, Item item) throws BadSecurityFileException {
+        Integer first = credentialLines.putIfAbsent(List.of(kind, value), item.line());
+        if (first != null) {
+            // The items of an alias have the line of its anchor.
+            throw yaml.bad(
+                    Math.max(field.line(), item.line()),
+                    "this " + kind + " is also in line " + first + ". A " + kind
+                            + " belongs to one identity, so remove one of them");
+        }
+    }
+
+    private List<Permission> permissions(Entry field) throws BadSecurityFileException {
+        String expected = "expected patterns with their roles, as in \"billing/*\": [lock, write]";
+        List<Permission> permissions = new ArrayList<>();
+        for (Entry entry : yaml.entries(yaml.value(field), "pattern", expected)) {
+            if (permissions.size() == AccessRules.MAX_PATTERNS) {
+                throw yaml.bad(
+                        entry.line(),
+                        "more than " + AccessRules.MAX_PATTERNS
+                                + " patterns for one identity. Replace some by a prefix and *");
+            }
+            List<String> words = new ArrayList<>();
+            for (Item item : yaml.items(entry, expected)) {
+                for (String word : item.text().split(",", -1)) {
+                    words.add(at(item.line(), () -> Permission.role(word)).word());
+                }
+            }
+            permissions.add(at(entry.line(), () -> new Permission(entry.key(), Permission.roles(words), entry.line())));
+        }
+        return permissions;
+    }
+
+    private Limits limits(Entry field) throws BadSecurityFileException {
+        long sessions = Limits.UNLIMITED;
+        long claims = Limits.UNLIMITED;
+        long recordBytes = Limits.UNLIMITED;
+        String number = "a whole number from 1, such as 200";
+        for (Entry limit : yaml.entries(yaml.value(field), "limit", "expected limits, as in {sessions: 200}")) {
+            switch (limit.key()) {
+                case "sessions" -> sessions = amount(limit, COUNT, number);
+                case "claims" -> claims = amount(limit, COUNT, number);
+                case "record-bytes" ->
+                    recordBytes = amount(limit, BYTES, "a size in B, KiB, MiB or GiB, such as 16MiB");
+                default -> throw unknown(limit, "limit", "sessions, claims and record-bytes");
+            }
+        }
+        return new Limits(sessions, claims, recordBytes);
+    }
+
+    private long amount(Entry limit, Map<String, Long> units, String form) throws BadSecurityFileException {
+        String expected = limit.key() + " must be " + form + ". For no limit, remove it";
+        Matcher amount = AMOUNT.matcher(StrayCharacters.trim(yaml.scalar(yaml.value(limit), expected)));
+        Long unit = amount.matches() ? units.get(amount.group(2)) : null;
+        if (unit == null || Long.parseLong(amount.group(1)) > Long.MAX_VALUE / unit) {
+            throw yaml.bad(limit.line(), expected);
+        }
+        return Long.parseLong(amount.group(1)) * unit;
+    }
+
+    private BadSecurityFileException unknown(Entry entry, String kind, String known) {
+        return yaml.bad(
+                entry.line(),
+                "unknown " + kind + " " + StrayCharacters.quoted(entry.key()) + ". The " + kind + "s are " + known);
+    }
+
+    /** Returns a value, and adds the line to the error if it is invalid. */
+    private <T> T at(int line, Supplier<T> value) throws BadSecurityFileException {
+        try {
+            return value.get();
+        } catch (IllegalArgumentException invalid) {
+            throw yaml.bad(line, String.valueOf(invalid.getMessage()));
+        }
+    }
+}

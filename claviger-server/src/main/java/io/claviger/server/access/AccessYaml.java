@@ -1,0 +1,199 @@
+package io.claviger.server.access;
+
+import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.TextFiles;
+import io.claviger.tls.BadSecurityFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.exceptions.Mark;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.ReaderException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+
+/**
+ * Reads the YAML of an access file as mappings, lists and texts, each with its line. A text is as it is written, so
+ * {@code no} and {@code 007} are names. No message shows a value, because it could be a password.
+ */
+final class AccessYaml {
+    /** The kind of file, in messages. */
+    static final String WHAT = "access";
+
+    /** Matches a line in which a text begins with {@code *} and has no quotes. */
+    private static final Pattern UNQUOTED_STAR = Pattern.compile("(^|[\\s,\\[{])\\*");
+
+    private final Path file;
+
+    /** A key of a mapping, and its value. */
+    record Entry(String key, Node keyNode, Node value) {
+        int line() {
+            return AccessYaml.line(keyNode);
+        }
+    }
+
+    /** A text in a list. */
+    record Item(String text, int line) {}
+
+    AccessYaml(Path file) {
+        this.file = file;
+    }
+
+    /** Returns the text of a file, without a byte order mark. */
+    String text(byte[] content) throws BadSecurityFileException {
+        try {
+            String text = TextFiles.decode(content);
+            return text.startsWith("\uFEFF") ? text.substring(1) : text;
+        } catch (IllegalArgumentException bad) {
+            throw bad(0, bad.getMessage() + ". Save it with that encoding");
+        }
+    }
+
+    /** Returns the document; empty if the text has only comments and blanks. */
+    Optional<Node> root(String text) throws BadSecurityFileException {
+        LoadSettings settings = LoadSettings.builder()
+                .setBufferSize(text.length() + 1)
+                // Aliases are not expanded here, and the limits of the file bound what is read of them.
+                .setMaxAliasesForCollections(Integer.MAX_VALUE)
+                .build();
+        try {
+            Optional<Node> root = Optional.empty();
+            Iterator<Node> documents =
+                    new Compose(settings).composeAllFromString(text).iterator();
+            while (documents.hasNext()) {
+                Node document = documents.next();
+                if (!isAbsent(document) && root.isPresent()) {
+                    throw bad(line(document), "a second YAML document begins. Remove the line --- above it");
+                }
+                root = isAbsent(document) ? root : Optional.of(document);
+            }
+            return root;
+        } catch (StackOverflowError e) {
+            // The parser calls itself for each level, without a limit.
+            throw bad(0, "is nested too deeply");
+        } catch (MarkedYamlEngineException e) {
+            throw notYaml(text, e);
+        } catch (ReaderException e) {
+            int end = text.indexOf(e.getCodePoint()) + 1;
+            throw bad(
+                    (int) text.substring(0, end).lines().count(),
+                    String.format("YAML does not allow the character U+%04X. Remove it", e.getCodePoint()));
+        } catch (YamlEngineException e) {
+            throw bad(0, "is not YAML: " + e.getMessage());
+        }
+    }
+
+    private BadSecurityFileException notYaml(String text, MarkedYamlEngineException e) {
+        int line = e.getProblemMark().map(AccessYaml::line).orElse(0);
+        String written = text.lines().skip(Math.max(0, line - 1)).findFirst().orElse("");
+        if (UNQUOTED_STAR.matcher(written).find()) {
+            return bad(line, "not YAML. A * at the start of a text needs quotes, as in \"*\": [read]");
+        }
+        if (written.contains("\t")) {
+            return bad(line, "not YAML. Replace the tabs by blanks");
+        }
+        int start = e.getContextMark().map(AccessYaml::line).orElse(line);
+        return bad(
+                line,
+                "not YAML: " + e.getProblem() + ". Check the indentation, brackets and quotes"
+                        + (start < line ? " from line " + start + " on" : ""));
+    }
+
+    /**
+     * Returns the entries of a mapping in the order of the file.
+     *
+     * @param key what a key is, such as {@code identity}
+     * @param expected the message if the node is no mapping
+     */
+    List<Entry> entries(Node node, String key, String expected) throws BadSecurityFileException {
+        if (!(untagged(node) instanceof MappingNode mapping)) {
+            throw bad(line(node), expected);
+        }
+        List<Entry> entries = new ArrayList<>();
+        Map<String, Entry> seen = new HashMap<>();
+        for (NodeTuple tuple : mapping.getValue()) {
+            if (!(untagged(tuple.getKeyNode()) instanceof ScalarNode scalar)) {
+                throw bad(line(tuple.getKeyNode()), expected);
+            }
+            Entry entry = new Entry(scalar.getValue(), scalar, tuple.getValueNode());
+            if (scalar.isPlain() && entry.key().equals("<<")) {
+                throw bad(entry.line(), "merging with << is not supported. Use an alias for the whole value");
+            }
+            Entry first = seen.putIfAbsent(entry.key(), entry);
+            if (first != null) {
+                throw bad(
+                        entry.line(),
+                        "the " + key + " " + StrayCharacters.quoted(entry.key()) + " is also in line " + first.line()
+                                + ". Join the two entries");
+            }
+            entries.add(entry);
+        }
+        return entries;
+    }
+
+    /** Returns the value of an entry, which must be present. */
+    Node value(Entry entry) throws BadSecurityFileException {
+        if (isAbsent(entry.value())) {
+            throw bad(
+                    entry.line(),
+                    StrayCharacters.quoted(entry.key())
+                            + " has no value. Write one after the colon, indent the next lines, or remove the line");
+        }
+        return entry.value();
+    }
+
+    /** Returns the texts of a list. A single text counts as a list of one. */
+    List<Item> items(Entry entry, String expected) throws BadSecurityFileException {
+        Node node = untagged(value(entry));
+        List<Item> items = new ArrayList<>();
+        for (Node item : node instanceof SequenceNode list ? list.getValue() : List.of(node)) {
+            items.add(new Item(scalar(item, expected), line(item)));
+        }
+        return items;
+    }
+
+    String scalar(Node node, String expected) throws BadSecurityFileException {
+        if (untagged(node) instanceof ScalarNode scalar && !isAbsent(node)) {
+            return scalar.getValue();
+        }
+        throw bad(line(node), expected);
+    }
+
+    private Node untagged(Node node) throws BadSecurityFileException {
+        if (!node.getTag().getValue().startsWith(Tag.PREFIX) && !node.getTag().equals(Tag.ENV_TAG)) {
+            throw bad(line(node), "a text begins with !, which is a tag in YAML. Remove the !");
+        }
+        return node;
+    }
+
+    private static boolean isAbsent(Node node) {
+        return node instanceof ScalarNode scalar
+                && scalar.isPlain()
+                && List.of("", "~", "null").contains(scalar.getValue());
+    }
+
+    /** @param line the wrong line, from 1; 0 if the problem is the whole file */
+    BadSecurityFileException bad(int line, String problem) {
+        return new BadSecurityFileException(WHAT, file, (line == 0 ? "" : "line " + line + ": ") + problem);
+    }
+
+    static int line(Node node) {
+        return node.getStartMark().map(AccessYaml::line).orElse(0);
+    }
+
+    private static int line(Mark mark) {
+        return mark.getLine() + 1;
+    }
+}

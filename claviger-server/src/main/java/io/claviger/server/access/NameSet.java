@@ -1,0 +1,48 @@
+package io.claviger.server.access;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The names that match any of several patterns. A test takes logarithmic time and allocates nothing. Immutable. */
+final class NameSet {
+    private final Set<String> exact;
+
+    /** Sorted, and none begins with another. So only the last one that sorts before a name can be its prefix. */
+    private final String[] prefixes;
+
+    NameSet(List<Permission> permissions) {
+        this.exact = permissions.stream()
+                .filter(permission -> !permission.isPrefix())
+                .map(Permission::pattern)
+                .collect(Collectors.toUnmodifiableSet());
+        List<String> sorted = permissions.stream()
+                .filter(Permission::isPrefix)
+                .map(Permission::stem)
+                .sorted()
+                .toList();
+        List<String> shortest = new ArrayList<>();
+        for (String prefix : sorted) {
+            if (shortest.isEmpty() || !prefix.startsWith(shortest.get(shortest.size() - 1))) {
+                shortest.add(prefix);
+            }
+        }
+        this.prefixes = shortest.toArray(String[]::new);
+    }
+
+    boolean contains(String name) {
+        int at = Arrays.binarySearch(prefixes, name);
+        int before = -at - 2;
+        return at >= 0 || (before >= 0 && name.startsWith(prefixes[before])) || exact.contains(name);
+    }
+
+    boolean containsAll() {
+        return prefixes.length == 1 && prefixes[0].isEmpty();
+    }
+
+    boolean isEmpty() {
+        return prefixes.length == 0 && exact.isEmpty();
+    }
+}
