@@ -16,6 +16,9 @@ final class AddressShare {
     /** The memory of the kept replies, for {@link MemoryAdmission}. */
     long replyBytes;
 
+    /** The grants and waiters of the sessions, for {@link Holdings}. */
+    int claims;
+
     /** The claims with an actor, for {@link MemoryAdmission}. */
     int actors;
 

@@ -131,8 +131,51 @@ public sealed interface Event {
         }
     }
 
-    /** The command was refused, and changed nothing. */
-    record Rejected(long session, Rejection reason) implements Reply {}
+    /**
+     * The command was refused, and changed nothing.
+     *
+     * @param denial why the client's identity may not do this, as a sentence for people; empty for every other cause.
+     *     Only a server sets it, never the engine
+     */
+    record Rejected(long session, Rejection reason, String denial) implements Reply {
+        /** Creates a refusal that does not depend on the client's identity. */
+        public Rejected(long session, Rejection reason) {
+            this(session, reason, "");
+        }
+
+        /** Returns the refusal for an identity that lacks a role. */
+        public static Rejected notAllowed(long session, String denial) {
+            return new Rejected(session, Rejection.INVALID_NAME, denial);
+        }
+
+        /** Returns the refusal for an identity that has reached one of its limits. */
+        public static Rejected atLimit(long session, String denial) {
+            return new Rejected(session, Rejection.TOO_MANY_CLAIMS, denial);
+        }
+
+        /** Returns whether the client's identity lacks a role. */
+        public boolean isNotAllowed() {
+            return !denial.isEmpty() && !isAtLimit();
+        }
+
+        /** Returns whether the client's identity has reached one of its limits. */
+        public boolean isAtLimit() {
+            return !denial.isEmpty() && reason == Rejection.TOO_MANY_CLAIMS;
+        }
+    }
+
+    /**
+     * A server has withdrawn a waiting request, because the client's identity has lost the role for it. The engine
+     * never returns this event.
+     *
+     * @param denial the reason, as in {@link Rejected}
+     */
+    record Dismissed(long session, OwnerKey key, String denial) implements Notice {
+        /** Returns the refusal that a new request for the lock would get. */
+        public Rejected asRefusal() {
+            return Rejected.notAllowed(session, denial);
+        }
+    }
 
     /**
      * The holder has lost its grant and must stop. After {@code EXPIRED} and {@code RELEASED}, the grant has ended.

@@ -46,12 +46,13 @@ public final class EventCodec {
     private static final int LOST = 15;
     private static final int SESSION_ENDED = 16;
     private static final int REVOKED = 17;
+    private static final int DISMISSED = 18;
 
     private EventCodec() {}
 
     /** Returns whether this version supports a type of event. */
     public static boolean isKnown(int type) {
-        return type >= GRANTED && type <= REVOKED;
+        return type >= GRANTED && type <= DISMISSED;
     }
 
     /**
@@ -61,6 +62,10 @@ public final class EventCodec {
      */
     public static void write(Event event, ByteWriter out) {
         write(event, null, out);
+        // Only a connection gives each event a length, so a snapshot cannot have an optional field.
+        if (event instanceof Rejected rejected && !rejected.denial().isEmpty()) {
+            out.writeText(rejected.denial());
+        }
     }
 
     /**
@@ -72,7 +77,10 @@ public final class EventCodec {
      * @throws CorruptDataException if the bytes are not an event of a known type
      */
     public static Event read(int type, long session, ByteReader in) {
-        return read(type, session, null, in);
+        Event event = read(type, session, null, in);
+        return event instanceof Rejected rejected && in.remaining() > 0
+                ? new Rejected(session, rejected.reason(), in.readText())
+                : event;
     }
 
     /**
@@ -112,6 +120,9 @@ public final class EventCodec {
             begin(NOT_HELD, notHeld.key(), out);
         } else if (event instanceof HandedOff handedOff) {
             begin(HANDED_OFF, handedOff.key(), out);
+        } else if (event instanceof Event.Dismissed dismissed) {
+            begin(DISMISSED, dismissed.key(), out);
+            out.writeText(dismissed.denial());
         } else if (event instanceof Deadlock deadlock) {
             begin(DEADLOCK, deadlock.key(), out);
             out.writeAll(deadlock.cycle(), wait -> {
@@ -173,6 +184,7 @@ public final class EventCodec {
                 new Lost(session, in.readKey(), readName(names, in), in.readNumber(), in.readEnum(LossReason.values()));
             case SESSION_ENDED -> new SessionEnded(session, in.readEnum(EndReason.values()));
             case REVOKED -> new Revoked(in.readText(), in.readInt());
+            case DISMISSED -> new Event.Dismissed(session, in.readKey(), in.readText());
             default -> throw new CorruptDataException("unknown event type " + type);
         };
     }

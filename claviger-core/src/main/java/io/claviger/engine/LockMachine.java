@@ -1,5 +1,6 @@
 package io.claviger.engine;
 
+import java.util.function.Predicate;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -40,6 +41,7 @@ public final class LockMachine {
     public static final int LEVEL = 1;
 
     private final MachineState state;
+    private final Holdings holdings;
 
     /**
      * Creates an empty machine.
@@ -67,6 +69,7 @@ public final class LockMachine {
 
     private LockMachine(MachineState state) {
         this.state = state;
+        this.holdings = new Holdings(state);
     }
 
     /**
@@ -175,6 +178,11 @@ public final class LockMachine {
     /** Returns whether the records have reached one of their limits. */
     public boolean areRecordsFull() {
         return new MemoryAdmission(state).areRecordsFull();
+    }
+
+    /** Returns who has what in this engine. */
+    public Holdings holdings() {
+        return holdings;
     }
 
     /** Returns whether a session is live. */
@@ -323,6 +331,11 @@ public final class LockMachine {
         return new Queries(state).locks(prefix, after, limit, maxWaiters);
     }
 
+    /** Returns a page like the other method, of the names that a filter accepts. Each page takes O(names) time. */
+    public List<LockView> locks(String prefix, String after, Predicate<String> names, int limit, int maxWaiters) {
+        return new Queries(state).locks(prefix, after, names, limit, maxWaiters);
+    }
+
     /** Returns the live sessions, in the order of their ids. */
     public List<SessionView> sessions() {
         return new Queries(state).sessions();
@@ -363,7 +376,12 @@ public final class LockMachine {
      * @param maxBytes the maximum size of the records, as in {@link Limits#MAX_RECORD_BYTES}
      */
     public List<RecordView> records(String prefix, String after, int limit, long maxBytes) {
-        return new Queries(state).records(prefix, after, limit, maxBytes);
+        return records(prefix, after, key -> true, limit, maxBytes);
+    }
+
+    /** Returns a page like the other method, of the keys that a filter accepts. It also takes time for each other key. */
+    public List<RecordView> records(String prefix, String after, Predicate<String> keys, int limit, long maxBytes) {
+        return new Queries(state).records(prefix, after, keys, limit, maxBytes);
     }
 
     /**

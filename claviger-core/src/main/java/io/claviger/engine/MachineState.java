@@ -192,6 +192,7 @@ final class MachineState {
     private void count(Claim claim, int times) {
         bytes += times * bytesOf(claim);
         claim.session.share.bytes += times * bytesWithName(claim);
+        claim.session.share.claims += times;
         claim.session.share.actors += claim.hasActor() ? times : 0;
     }
 

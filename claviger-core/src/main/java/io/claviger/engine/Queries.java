@@ -1,5 +1,7 @@
 package io.claviger.engine;
 
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import io.claviger.engine.LockView.ClaimView;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -60,6 +62,21 @@ final class Queries {
                 .toList();
     }
 
+    List<LockView> locks(String prefix, String after, Predicate<String> names, int limit, int maxWaiters) {
+        TreeMap<String, LockState> first = new TreeMap<>();
+        state.locks.forEach(lock -> {
+            if (lock.name.startsWith(prefix) && lock.name.compareTo(after) > 0 && names.test(lock.name)) {
+                first.put(lock.name, lock);
+                if (first.size() > limit) {
+                    first.pollLastEntry();
+                }
+            }
+        });
+        return first.values().stream()
+                .map(lock -> view(lock, Integer.MAX_VALUE, maxWaiters))
+                .toList();
+    }
+
     List<SessionView> sessions(long after, int limit) {
         return state.sortedSessions.page(after, false, session -> true, limit).stream()
                 .map(this::view)
@@ -79,18 +96,23 @@ final class Queries {
         return record == null ? null : view(record);
     }
 
-    List<RecordView> records(String prefix, String after, int limit, long maxBytes) {
+    List<RecordView> records(String prefix, String after, Predicate<String> keys, int limit, long maxBytes) {
         boolean within = Records.compare(after, prefix) >= 0;
         Iterator<RecordState> records = within ? state.records.after(after) : state.records.from(prefix);
         List<RecordView> page = new ArrayList<>();
         long bytes = 0;
         while (records.hasNext() && page.size() < limit) {
             RecordState record = records.next();
-            bytes += record.size();
-            if (!record.key.startsWith(prefix) || (bytes > maxBytes && !page.isEmpty())) {
+            if (!record.key.startsWith(prefix)) {
                 break;
             }
-            page.add(view(record));
+            if (keys.test(record.key)) {
+                bytes += record.size();
+                if (bytes > maxBytes && !page.isEmpty()) {
+                    break;
+                }
+                page.add(view(record));
+            }
         }
         return page;
     }

@@ -24,6 +24,10 @@ final class RecordState extends Timed {
 
     /** Returns the approximate memory of this record: its key, its value and a constant overhead. */
     long size() {
+        return size(key, value);
+    }
+
+    static long size(String key, Bytes value) {
         return 2L * key.length() + value.length() + Limits.RECORD_OVERHEAD_BYTES;
     }
 }

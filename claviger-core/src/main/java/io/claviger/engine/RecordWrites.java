@@ -65,15 +65,21 @@ record RecordWrites(MachineState state, long index) {
     }
 
     private boolean isHeld(Guard guard) {
+        Claim holder = holder(state, guard);
+        return holder != null && !holder.isRevoked() && holder.hasSession();
+    }
+
+    /** Returns the grant that a guard names; null if there is none. */
+    static @Nullable Claim holder(MachineState state, Guard guard) {
         LockState lock = state.locks.find(guard.name());
         Claim first = lock == null ? null : lock.holders;
         for (Claim holder = first; holder != null; ) {
             if (holder.number == guard.token()) {
-                return !holder.isRevoked() && holder.hasSession();
+                return holder;
             }
             holder = holder.lockNext == first ? null : holder.lockNext;
         }
-        return false;
+        return null;
     }
 
     private boolean hasRoom(RecordState added, @Nullable RecordState replaced) {

@@ -1,5 +1,9 @@
 package io.claviger.engine;
 
+import java.util.TreeSet;
+import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.TreeMap;
@@ -13,6 +17,11 @@ final class Records {
     private final TreeMap<String, RecordState> byKey = new TreeMap<>(Records::compare);
     private long bytes;
 
+    /** The memory of the records under each prefix that {@link #bytesUnder} was asked for. Not a part of the state. */
+    private final Map<String, Long> bytesByPrefix = new HashMap<>();
+
+    private final Set<Integer> prefixLengths = new TreeSet<>();
+
     @Nullable
     RecordState find(String key) {
         return byKey.get(key);
@@ -22,13 +31,39 @@ final class Records {
     @Nullable
     RecordState put(RecordState added) {
         RecordState replaced = byKey.put(added.key, added);
-        bytes += added.size() - (replaced == null ? 0 : replaced.size());
+        count(added.key, added.size() - (replaced == null ? 0 : replaced.size()));
         return replaced;
     }
 
     void remove(RecordState removed) {
         byKey.remove(removed.key);
-        bytes -= removed.size();
+        count(removed.key, -removed.size());
+    }
+
+    private void count(String key, long more) {
+        bytes += more;
+        for (int length : prefixLengths) {
+            if (length > key.length()) {
+                return;
+            }
+            bytesByPrefix.computeIfPresent(key.substring(0, length), (prefix, before) -> before + more);
+        }
+    }
+
+    /** Returns the memory of the records with a prefix. Only the first call for a prefix reads them. */
+    long bytesUnder(String prefix) {
+        return bytesByPrefix.computeIfAbsent(prefix, unknown -> {
+            prefixLengths.add(prefix.length());
+            return byKey.tailMap(prefix, true).values().stream()
+                    .takeWhile(record -> record.key.startsWith(prefix))
+                    .mapToLong(RecordState::size)
+                    .sum();
+        });
+    }
+
+    void forgetPrefixes() {
+        bytesByPrefix.clear();
+        prefixLengths.clear();
     }
 
     int size() {

@@ -76,6 +76,19 @@ public sealed interface Response {
      */
     record Sessions(long sequence, List<SessionView> sessions, boolean more) implements Response {}
 
+    /**
+     * The client's identity may not ask this query.
+     *
+     * @param empty the usual answer without content. Older clients read only this
+     * @param denial the reason, as a sentence for people
+     */
+    record Denied(Response empty, String denial) implements Response {
+        @Override
+        public long sequence() {
+            return empty.sequence();
+        }
+    }
+
     /** The response to {@link Request.ReadStatus}. */
     record Status(long sequence, ServerState state) implements Response {}
 

@@ -94,7 +94,10 @@ public record ServerFrame(long applied, List<Response> responses) {
     }
 
     private static void writeAnswer(Response response, ByteWriter out) {
-        if (response instanceof Holders holders) {
+        if (response instanceof Response.Denied denied) {
+            writeAnswer(denied.empty(), out);
+            out.writeText(denied.denial());
+        } else if (response instanceof Holders holders) {
             out.writeByte(HOLDERS);
             out.writeAll(holders.grants(), claim -> write(claim, out));
         } else if (response instanceof Records records) {
@@ -220,7 +223,9 @@ public record ServerFrame(long applied, List<Response> responses) {
             if (EventCodec.isKnown(type)) {
                 responses.add(new Told(sequence, EventCodec.read(type, session, part)));
             } else if (type >= OPENED && type <= NODES) {
-                responses.add(readAnswer(type, sequence, part));
+                Response answer = readAnswer(type, sequence, part);
+                String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";
+                responses.add(denial.isEmpty() ? answer : new Response.Denied(answer, denial));
             }
         }
         return new ServerFrame(applied, responses);

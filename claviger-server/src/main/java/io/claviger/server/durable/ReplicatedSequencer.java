@@ -1,5 +1,6 @@
 package io.claviger.server.durable;
 
+import io.claviger.server.sequencer.Admission;
 import io.claviger.engine.Command;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.EngineObserver;
@@ -162,8 +163,13 @@ public final class ReplicatedSequencer implements Sequencer {
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
+        return submit(command, Admission.ALL);
+    }
+
+    @Override
+    public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
         CompletableFuture<Event.Reply> reply = new CompletableFuture<>();
-        run(() -> add(command, reply), reply);
+        run(() -> add(command, admission, reply), reply);
         return reply;
     }
 
@@ -183,7 +189,7 @@ public final class ReplicatedSequencer implements Sequencer {
         return closed || machine.hasRoomForReply(command);
     }
 
-    private void add(Command command, CompletableFuture<Event.Reply> reply) {
+    private void add(Command command, Admission admission, CompletableFuture<Event.Reply> reply) {
         if (closed) {
             reply.completeExceptionally(new RejectedExecutionException("the server is closing"));
             return;
@@ -197,6 +203,11 @@ public final class ReplicatedSequencer implements Sequencer {
                 && command.origin().sequence() == 0) {
             // A client that ends its own session numbers the command.
             refuse(command, Rejection.NO_STORAGE, reply);
+            return;
+        }
+        Event.Rejected denial = admission.refusal(command, machine);
+        if (denial != null) {
+            refuse(command, denial, reply);
             return;
         }
         int bytes = CommandBytes.of(command);
@@ -244,8 +255,12 @@ public final class ReplicatedSequencer implements Sequencer {
         long session = command instanceof Command.OpenSession open
                 ? open.session()
                 : command.origin().session();
-        Batch.Refusal refusal = new Batch.Refusal(new Event.Rejected(session, reason), machine.asRetry(command));
-        Batch.Item item = new Batch.Item(null, refusal, reply, CommandBytes.BASE);
+        refuse(command, new Event.Rejected(session, reason), reply);
+    }
+
+    private void refuse(Command command, Event.Rejected rejection, CompletableFuture<Event.Reply> reply) {
+        Batch.Refusal refusal = new Batch.Refusal(rejection, machine.asRetry(command));
+        Batch.Item item = new Batch.Item(null, refusal, reply, CommandBytes.BASE + Character.BYTES * rejection.denial().length());
         waiting.add(item);
         next.refuse(item);
         scheduleFlush();

@@ -1,5 +1,6 @@
 package io.claviger.server.metrics;
 
+import io.claviger.server.sequencer.Admission;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
@@ -26,12 +27,17 @@ public final class MeasuredSequencer implements Sequencer {
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
+        return submit(command, Admission.ALL);
+    }
+
+    @Override
+    public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
         // The sequencer delays renewals on purpose.
         if (command instanceof Command.RenewSession || measuring.get() || !measuring.compareAndSet(false, true)) {
-            return sequencer.submit(command);
+            return pass(command, admission);
         }
         long begin = System.nanoTime();
-        CompletionStage<Event.Reply> reply = sequencer.submit(command);
+        CompletionStage<Event.Reply> reply = pass(command, admission);
         reply.whenComplete((event, failure) -> {
             if (failure == null) {
                 times.record(System.nanoTime() - begin);
@@ -39,6 +45,10 @@ public final class MeasuredSequencer implements Sequencer {
             measuring.set(false);
         });
         return reply;
+    }
+
+    private CompletionStage<Event.Reply> pass(Command command, Admission admission) {
+        return admission == Admission.ALL ? sequencer.submit(command) : sequencer.submit(command, admission);
     }
 
     @Override

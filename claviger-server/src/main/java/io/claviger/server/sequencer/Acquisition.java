@@ -1,5 +1,6 @@
 package io.claviger.server.sequencer;
 
+import java.util.function.Function;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Confined to the engine's thread.
  */
 public final class Acquisition {
-    private final Sequencer sequencer;
+    private final Function<Command, CompletionStage<Event.Reply>> submitting;
     private final MachineLoop loop;
     private final Map<OwnerKey, Acquisition> waiting;
     private final Outcome outcome;
@@ -80,12 +81,13 @@ public final class Acquisition {
     /**
      * Creates a request of a session. {@link #start} submits it.
      *
+     * @param submitting submits a command for the client
      * @param waiting the waiting requests of the session, by owner key. A request adds and removes itself. The session
      *     reports the grant of a key by {@link #granted}
      */
     public Acquisition(
-            Sequencer sequencer, MachineLoop loop, Map<OwnerKey, Acquisition> waiting, long session, Outcome outcome) {
-        this.sequencer = sequencer;
+            Function<Command, CompletionStage<Event.Reply>> submitting, MachineLoop loop, Map<OwnerKey, Acquisition> waiting, long session, Outcome outcome) {
+        this.submitting = submitting;
         this.loop = loop;
         this.waiting = waiting;
         this.session = session;
@@ -128,6 +130,15 @@ public final class Acquisition {
         } else if (state != State.OVER && state != State.GRANTED) {
             state = State.GRANTED;
             outcome.granted(granted);
+        }
+    }
+
+    /** Reports that the server has withdrawn the request, because the client has lost its role. */
+    public void dismissed(Event.Dismissed dismissed) {
+        if (state == State.WAITING) {
+            stopWaiting();
+            state = State.OVER;
+            outcome.refused(dismissed.asRefusal());
         }
     }
 
@@ -210,11 +221,11 @@ public final class Acquisition {
 
     private void giveBack() {
         Command release = new Command.Release(Origin.unnumbered(session), key);
-        loop.await(sequencer.submit(release), answer -> settled.run(), unknown -> settled.run());
+        loop.await(submitting.apply(release), answer -> settled.run(), unknown -> settled.run());
     }
 
     private CompletionStage<?> submit(Command command, Consumer<Event.Reply> then) {
-        CompletionStage<Event.Reply> reply = sequencer.submit(command);
+        CompletionStage<Event.Reply> reply = submitting.apply(command);
         loop.await(reply, then, failure -> unknown());
         return reply;
     }
@@ -236,7 +247,7 @@ public final class Acquisition {
      * Submits both a withdrawal and a release; one of them has no effect. Waits for no answer, because none may come.
      */
     private void withdrawOrGiveBack() {
-        sequencer.submit(new Command.Withdraw(Origin.unnumbered(session), key));
+        var unused = submitting.apply(new Command.Withdraw(Origin.unnumbered(session), key));
         giveBack();
     }
 

@@ -1,5 +1,6 @@
 package io.claviger.server.sequencer;
 
+import java.util.concurrent.RejectedExecutionException;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
@@ -33,6 +34,16 @@ public interface Sequencer extends AutoCloseable {
      * @return the reply; the stage may complete after this method returns
      */
     CompletionStage<Event.Reply> submit(Command command);
+
+    /**
+     * Applies a command like the other method, if an admission accepts it. A rejection is answered in the order of the
+     * commands, and is not logged. A retry of a command that has taken effect gets its reply instead (S8, K4). A
+     * sequencer that does not implement this method applies nothing.
+     */
+    default CompletionStage<Event.Reply> submit(Command command, Admission admission) {
+        return CompletableFuture.failedFuture(
+                new RejectedExecutionException(outage().orElse("this sequencer cannot check permissions")));
+    }
 
     /**
      * Returns how much memory the unanswered commands of one connection may take now, counted by {@link CommandBytes}.

@@ -99,14 +99,19 @@ public final class VolatileSequencer implements Sequencer {
 
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
+        return submit(command, Admission.ALL);
+    }
+
+    @Override
+    public CompletionStage<Event.Reply> submit(Command command, Admission admission) {
         if (closed) {
             return CompletableFuture.failedFuture(new RejectedExecutionException("the sequencer is closed"));
         }
         if (executor.inEventLoop() && !busy) {
             settle();
-            return CompletableFuture.completedFuture(apply(command));
+            return CompletableFuture.completedFuture(apply(command, admission));
         }
-        return later(() -> apply(command));
+        return later(() -> apply(command, admission));
     }
 
     @Override
@@ -117,7 +122,7 @@ public final class VolatileSequencer implements Sequencer {
     @Override
     public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
         return later(() -> {
-            apply(TICK);
+            apply(TICK, Admission.ALL);
             return question.apply(machine);
         });
     }
@@ -210,7 +215,11 @@ public final class VolatileSequencer implements Sequencer {
         }
     }
 
-    private Event.Reply apply(Command command) {
+    private Event.Reply apply(Command command, Admission admission) {
+        Event.Reply denial = admission.refusal(command, machine);
+        if (denial != null) {
+            return machine.replyTo(machine.asRetry(command)).orElse(denial);
+        }
         Event.Reply refusal = memory.refusal(command, machine);
         if (refusal != null) {
             return refusal;

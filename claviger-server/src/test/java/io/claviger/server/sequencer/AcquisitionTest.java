@@ -29,7 +29,7 @@ class AcquisitionTest {
     private final List<String> told = new ArrayList<>();
     private final Map<OwnerKey, Acquisition> waiting = new HashMap<>();
     private final Acquisition request =
-            new Acquisition(sequencer, new MachineLoop(time.eventLoop()), waiting, 2, new Outcome());
+            new Acquisition(sequencer::submit, new MachineLoop(time.eventLoop()), waiting, 2, new Outcome());
 
     @BeforeEach
     void lockIsHeld() {

@@ -1,0 +1,131 @@
+package io.claviger.engine;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells who has what in an engine, so that a server can check permissions and limits before it logs a command. Changes
+ * no state. Confined to the engine's thread.
+ *
+ * <p>An address is that of {@link Command.OpenSession}.
+ */
+public final class Holdings {
+    private final MachineState state;
+
+    /**
+     * A waiting request.
+     *
+     * @param withdrawal the command that withdraws it
+     */
+    public record Waiter(String name, Command.Withdraw withdrawal) {}
+
+    Holdings(MachineState state) {
+        this.state = state;
+    }
+
+    /** Returns the address of a session; empty if it has none, or does not exist. */
+    public String addressOf(long session) {
+        SessionState live = state.sessions.find(session);
+        return live == null ? "" : live.share.address;
+    }
+
+    /** Returns the name that a key holds or waits for; null if the key is not in use. */
+    public @Nullable String nameOf(OwnerKey key) {
+        Claim claim = state.claims.find(key);
+        return claim == null ? null : claim.lock.name;
+    }
+
+    /** Returns the session in which a key holds or waits; 0 if there is none. */
+    public long sessionOf(OwnerKey key) {
+        Claim claim = state.claims.find(key);
+        return claim == null ? 0 : claim.session.id;
+    }
+
+    /** Returns the session of the grant that a guard names; 0 if there is none. */
+    public long sessionOf(Guard guard) {
+        Claim holder = RecordWrites.holder(state, guard);
+        return holder == null ? 0 : holder.session.id;
+    }
+
+    /** Returns the waiting requests of a session. Takes O(its grants and waiters) time. */
+    public List<Waiter> waiters(long session) {
+        SessionState live = state.sessions.find(session);
+        List<Waiter> waiters = new ArrayList<>();
+        if (live != null) {
+            Origin origin = new Origin(session, live.attachment, 0, 0);
+            Rings.forEach(live.claims, claim -> claim.sessionNext, claim -> {
+                if (claim.waits()) {
+                    waiters.add(new Waiter(claim.lock.name, new Command.Withdraw(origin, claim.key())));
+                }
+            });
+        }
+        return waiters;
+    }
+
+    /** Returns the number of sessions of an address. */
+    public int sessions(String address) {
+        return state.shareOf(address).sessions;
+    }
+
+    /** Returns the number of sessions of several addresses. Takes O(addresses) time. */
+    public int sessions(Predicate<String> addresses) {
+        return state.shares().stream()
+                .filter(share -> addresses.test(share.address))
+                .mapToInt(share -> share.sessions)
+                .sum();
+    }
+
+    /** Returns the number of grants and waiters in the sessions of an address. */
+    public int claims(String address) {
+        return state.shareOf(address).claims;
+    }
+
+    /** Returns the number of grants and waiters in the sessions of several addresses. Takes O(addresses) time. */
+    public int claims(Predicate<String> addresses) {
+        return state.shares().stream()
+                .filter(share -> addresses.test(share.address))
+                .mapToInt(share -> share.claims)
+                .sum();
+    }
+
+    /** Returns the number of grants without a session: those that are parked, or last for their minimum time. */
+    public int grantsWithoutSession() {
+        return state.parking.claimCount + state.kept.claimCount;
+    }
+
+    /** Returns the number of grants without a session on some names. Takes O(all such grants) time. */
+    public int grantsWithoutSession(Predicate<String> names) {
+        int[] count = {0};
+        for (SessionState holder : List.of(state.parking, state.kept)) {
+            Rings.forEach(
+                    holder.claims, claim -> claim.sessionNext, claim -> count[0] += names.test(claim.lock.name) ? 1 : 0);
+        }
+        return count[0];
+    }
+
+    /** Returns the memory of a record, as in {@link Limits#MAX_RECORD_BYTES}; 0 if it does not exist. */
+    public long recordBytes(String key) {
+        RecordState record = state.records.find(key);
+        return record == null ? 0 : record.size();
+    }
+
+    /** Returns the memory of the record that a command writes. */
+    public static long recordBytes(Command.PutRecord put) {
+        return RecordState.size(put.key(), put.value());
+    }
+
+    /**
+     * Returns the memory of all records with a prefix. The first call for a prefix reads these records. The engine then
+     * keeps the sum current until {@link #forgetPrefixes()}.
+     */
+    public long recordBytesUnder(String prefix) {
+        return state.records.bytesUnder(prefix);
+    }
+
+    /** Frees the sums of {@link #recordBytesUnder}. */
+    public void forgetPrefixes() {
+        state.records.forgetPrefixes();
+    }
+}
