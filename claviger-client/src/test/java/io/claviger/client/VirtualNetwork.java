@@ -8,6 +8,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Limits;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.server.wire.NativeStream;
@@ -89,7 +90,7 @@ final class VirtualNetwork implements ContractBackend {
 
     private NativeSessions sessions() {
         return new NativeSessions(
-                server,
+                new Gate(server, new History()),
                 ids::incrementAndGet,
                 Keys::next,
                 this::execute,

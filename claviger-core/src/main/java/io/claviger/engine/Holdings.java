@@ -49,6 +49,12 @@ public final class Holdings {
         return holder == null ? 0 : holder.session.id;
     }
 
+    /** Returns whether a key holds a grant that its release would free, because no minimum time is running. */
+    public boolean endsWithRelease(OwnerKey key) {
+        Claim claim = state.claims.find(key);
+        return claim != null && claim.holds() && claim.takenUntilNanos() <= state.nowNanos;
+    }
+
     /** Returns the waiting requests of a session. Takes O(its grants and waiters) time. */
     public List<Waiter> waiters(long session) {
         SessionState live = state.sessions.find(session);
@@ -100,7 +106,9 @@ public final class Holdings {
         int[] count = {0};
         for (SessionState holder : List.of(state.parking, state.kept)) {
             Rings.forEach(
-                    holder.claims, claim -> claim.sessionNext, claim -> count[0] += names.test(claim.lock.name) ? 1 : 0);
+                    holder.claims,
+                    claim -> claim.sessionNext,
+                    claim -> count[0] += names.test(claim.lock.name) ? 1 : 0);
         }
         return count[0];
     }

@@ -1,6 +1,5 @@
 package io.claviger.engine;
 
-import java.util.function.Predicate;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -8,6 +7,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The engine: a pure step function over the state of all locks and sessions. Two engines that apply the same

@@ -1,13 +1,13 @@
 package io.claviger.engine;
 
-import java.util.TreeMap;
-import java.util.function.Predicate;
 import io.claviger.engine.LockView.ClaimView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the state of the engine without changing it. */

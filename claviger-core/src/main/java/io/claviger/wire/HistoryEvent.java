@@ -25,6 +25,9 @@ public record HistoryEvent(
     /** Stands for a number that is not known. */
     public static final int NONE = -1;
 
+    /** The start of the detail of an {@link Kind#ELECTED} event that records a change of the cluster's members. */
+    public static final String MEMBERS_CHANGED = "members changed: ";
+
     /** The kinds of events. New ones are added at the end. */
     public enum Kind {
         /** A command of {@code claviger run} has ended, and the lock was released. */
@@ -41,7 +44,7 @@ public record HistoryEvent(
         DISCONNECTED,
         /** The server has started. */
         STARTED,
-        /** Another node leads the cluster now. */
+        /** Another node leads the cluster now, or an identity has changed its members. */
         ELECTED
     }
 
@@ -55,7 +58,7 @@ public record HistoryEvent(
             case REFUSED -> "Refused";
             case DISCONNECTED -> "Disconnected";
             case STARTED -> "Started";
-            case ELECTED -> "Elected";
+            case ELECTED -> detail.startsWith(MEMBERS_CHANGED) ? "Changed" : "Elected";
         };
     }
 

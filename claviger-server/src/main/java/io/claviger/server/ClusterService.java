@@ -173,7 +173,10 @@ final class ClusterService implements Service, ClusterNode.Roles {
         if (closed) {
             return;
         }
-        history.elected(cluster.node());
+        guard.access()
+                .ifPresentOrElse(
+                        file -> history.elected(cluster.node(), file.rules().checksum()),
+                        () -> history.elected(cluster.node()));
         relays.forEach(relay -> relay.close(STEP_MILLIS));
         relays = List.of();
         var unused = outage.end();

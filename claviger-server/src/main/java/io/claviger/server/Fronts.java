@@ -2,9 +2,11 @@ package io.claviger.server;
 
 import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
+import io.claviger.server.access.AccessRules;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.Console;
 import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
 import io.claviger.server.http.HttpFront;
@@ -33,6 +35,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +49,8 @@ final class Fronts implements Service {
     private final EventLoopGroup loops;
     private final EventExecutor machineLoop;
     private final Sequencer sequencer;
+    private final Gate gate;
+    private final Consumer<AccessRules> rulesChanged;
     private final Runnable shutdown;
     private final ServerStatus status;
     private final SessionIds sessions = new SessionIds();
@@ -78,16 +83,19 @@ final class Fronts implements Service {
                 && config.dataDirectory().isPresent()
                 && sequencer.outage().isEmpty();
         this.sequencer = confirms ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
+        this.gate = new Gate(this.sequencer, history);
+        this.rulesChanged = rules -> gate.rulesChanged();
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
         this.status = new ServerStatus(
                 Version.read(), durability(config), System.nanoTime(), open, history, cluster, sequencer::isDiskFull);
-        this.natives = new NativeSessions(this.sequencer, sessions::next, new OwnerKeys()::next, machineLoop, status);
-        this.ldlm = new LdlmSessions(this.sequencer, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
+        this.natives = new NativeSessions(gate, sessions::next, new OwnerKeys()::next, machineLoop, status);
+        this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }
 
     @Override
     public void open() throws ServerStartException {
+        guard.access().ifPresent(file -> file.addListener(rulesChanged));
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
         HttpFront http = new HttpFront(config, guard, machineLoop, ldlm, console());
@@ -117,6 +125,7 @@ final class Fronts implements Service {
 
     @Override
     public void close(long stepMillis) {
+        guard.access().ifPresent(file -> file.removeListener(rulesChanged));
         sequencer.keepSessions();
         LocalSocket opened = socket;
         if (opened != null) {
@@ -138,7 +147,7 @@ final class Fronts implements Service {
             return;
         }
         try {
-            socket = LocalSocket.open(wanted.file(), natives, machine, guard.backlog());
+            socket = LocalSocket.open(wanted.file(), natives, machine, guard);
         } catch (SocketFileException failed) {
             if (wanted.required()) {
                 Reason reason = failed.isInUse() ? Reason.SOCKET_IN_USE : Reason.SOCKET_UNUSABLE;
@@ -149,7 +158,7 @@ final class Fronts implements Service {
     }
 
     private void openText() throws ServerStartException {
-        TextFront front = new TextFront(config, guard, sequencer, sessions, shutdown, nativesOnPorts(), machine);
+        TextFront front = new TextFront(config, guard, gate, sessions, shutdown, nativesOnPorts(), machine);
         open(front, config.text(), address -> front.open(Transport.bootstrap(loops), address));
     }
 

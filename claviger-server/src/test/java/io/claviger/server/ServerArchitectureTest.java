@@ -26,6 +26,7 @@ class ServerArchitectureTest {
             "text wire grpc http",
             "cluster",
             "admin ldlm",
+            "gate",
             "history durable",
             "metrics",
             "sequencer",

@@ -1,6 +1,5 @@
 package io.claviger.server.durable;
 
-import io.claviger.server.sequencer.Admission;
 import io.claviger.engine.Command;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.EngineObserver;
@@ -8,6 +7,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
 import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.sequencer.Admission;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.MachineClock;
 import io.claviger.server.sequencer.MemoryReport;
@@ -260,7 +260,11 @@ public final class ReplicatedSequencer implements Sequencer {
 
     private void refuse(Command command, Event.Rejected rejection, CompletableFuture<Event.Reply> reply) {
         Batch.Refusal refusal = new Batch.Refusal(rejection, machine.asRetry(command));
-        Batch.Item item = new Batch.Item(null, refusal, reply, CommandBytes.BASE + Character.BYTES * rejection.denial().length());
+        Batch.Item item = new Batch.Item(
+                null,
+                refusal,
+                reply,
+                CommandBytes.BASE + Character.BYTES * rejection.denial().length());
         waiting.add(item);
         next.refuse(item);
         scheduleFlush();

@@ -1,9 +1,11 @@
 package io.claviger.server.grpc;
 
 import io.claviger.server.FrontAddress;
+import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Network;
+import io.claviger.server.security.PasswordInterceptor;
 import io.claviger.server.sequencer.MachineLoop;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -17,12 +19,13 @@ import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Creates an LDLM session for each connection, and gives each call the session of its connection. Thread-safe. */
 final class LdlmConnections extends ServerTransportFilter implements ServerInterceptor {
-    private static final Attributes.Key<LdlmSession> OF_CONNECTION = Attributes.Key.create("ldlm-session");
+    private static final Attributes.Key<Connection> OF_CONNECTION = Attributes.Key.create("ldlm-session");
     private static final Context.Key<LdlmSession> OF_CALL = Context.key("ldlm-session");
 
     private final MachineLoop loop;
@@ -44,15 +47,16 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
     public Attributes transportReady(Attributes connection) {
         SocketAddress remote = connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         gate.ready(remote);
-        LdlmSession session = sessions.newSession(label(remote), Network.of(remote), () -> gate.disconnect(remote));
-        return connection.toBuilder().set(OF_CONNECTION, session).build();
+        return connection.toBuilder().set(OF_CONNECTION, new Connection(remote)).build();
     }
 
     @Override
     public void transportTerminated(@Nullable Attributes connection) {
         // The attributes are null if the connection ended before it was ready.
-        LdlmSession session = connection == null ? null : connection.get(OF_CONNECTION);
-        if (session != null) {
+        Connection ended = connection == null ? null : connection.get(OF_CONNECTION);
+        if (ended != null) {
+            // A call whose password check is delayed may still start. It then finds a session that has ended.
+            LdlmSession session = ended.session(Caller.UNRESTRICTED);
             loop.run(() -> session.end(() -> {}));
         }
     }
@@ -65,9 +69,32 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
             call.close(Status.UNAVAILABLE.withDescription(outage.get()), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        Context context =
-                Context.current().withValue(OF_CALL, call.getAttributes().get(OF_CONNECTION));
-        return Contexts.interceptCall(context, call, headers, next);
+        Caller caller = PasswordInterceptor.caller();
+        LdlmSession session =
+                Objects.requireNonNull(call.getAttributes().get(OF_CONNECTION)).session(caller);
+        if (!session.accepts(caller)) {
+            String denial = sessions.gate().foreignSession(caller).denial();
+            call.close(Status.PERMISSION_DENIED.withDescription(denial), new Metadata());
+            return new ServerCall.Listener<>() {};
+        }
+        return Contexts.interceptCall(Context.current().withValue(OF_CALL, session), call, headers, next);
+    }
+
+    /** A connection, whose session belongs to the identity of its first call (A2). */
+    private final class Connection {
+        private final SocketAddress remote;
+        private @Nullable LdlmSession session;
+
+        Connection(SocketAddress remote) {
+            this.remote = remote;
+        }
+
+        synchronized LdlmSession session(Caller caller) {
+            if (session == null) {
+                session = sessions.newSession(caller, label(remote), Network.of(remote), () -> gate.disconnect(remote));
+            }
+            return session;
+        }
     }
 
     /** Describes the client by its numeric address, because a host name would need a DNS lookup. */

@@ -1,5 +1,6 @@
 package io.claviger.server.grpc;
 
+import io.claviger.engine.Event;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
@@ -101,6 +102,12 @@ final class LdlmService extends LDLMGrpc.LDLMImplBase {
         @Override
         public void unavailable(String why) {
             call.fail(Status.UNAVAILABLE.withDescription(why));
+        }
+
+        @Override
+        public void denied(Event.Rejected refusal) {
+            Status status = refusal.isAtLimit() ? Status.RESOURCE_EXHAUSTED : Status.PERMISSION_DENIED;
+            call.fail(status.withDescription(refusal.denial()));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.server.history;
 import io.claviger.engine.EndedGrant;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.OwnerKey;
+import io.claviger.server.access.Caller;
 import io.claviger.server.metrics.LockMetrics;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
@@ -46,7 +47,7 @@ public final class History implements EngineObserver {
     private final EventStores ofOtherNodes = new EventStores();
     private final AtomicLong lastNumber = new AtomicLong(now());
     private final long begin = lastNumber.get();
-    private final Map<OwnerKey, Integer> exitStatuses = new Notes<>(MAX_NOTES);
+    private final Map<Report, Integer> exitStatuses = new Notes<>(MAX_NOTES);
     private final Map<String, String> administrators = new Notes<>(MAX_NOTES_WITH_TEXTS);
     private volatile @Nullable SharedHistory shared;
 
@@ -89,7 +90,7 @@ public final class History implements EngineObserver {
     @Override
     public void ended(EndedGrant grant) {
         metrics.ended(grant.cause(), grant.heldNanos());
-        Integer exitStatus = exitStatuses.isEmpty() ? null : exitStatuses.remove(grant.key());
+        Integer exitStatus = exitStatuses.isEmpty() ? null : takeExitStatus(grant);
         Kind kind = kind(grant.cause(), exitStatus != null);
         boolean notable = kind != Kind.RELEASED || grant.heldNanos() >= SHORTEST_NANOS;
         if (exitStatus != null || (notable && hasRoomFor(kind))) {
@@ -104,6 +105,15 @@ public final class History implements EngineObserver {
                     exitStatus == null ? HistoryEvent.NONE : exitStatus,
                     detail(grant)));
         }
+    }
+
+    /** The grant that an exit status is for, and the identity that has reported it. */
+    private record Report(OwnerKey key, String identity) {}
+
+    /** A report of an identity counts only for its own grant, whose label begins with its name. */
+    private @Nullable Integer takeExitStatus(EndedGrant grant) {
+        Integer status = exitStatuses.remove(new Report(grant.key(), ""));
+        return status != null ? status : exitStatuses.remove(new Report(grant.key(), Caller.nameIn(grant.label())));
     }
 
     private static Kind kind(EndedGrant.Cause cause, boolean command) {
@@ -153,7 +163,12 @@ public final class History implements EngineObserver {
 
     /** Notes how the command under a lock ended. The event follows with the end of the grant. */
     public void commandEnded(OwnerKey key, int exitStatus) {
-        exitStatuses.put(key, exitStatus);
+        commandEnded(Caller.UNRESTRICTED, key, exitStatus);
+    }
+
+    /** Does the same as the other method, if the grant belongs to the caller's identity. */
+    public void commandEnded(Caller caller, OwnerKey key, int exitStatus) {
+        exitStatuses.put(new Report(key, caller.name()), exitStatus);
     }
 
     /** Notes who takes a lock back. The event follows with the end of the grant. */
@@ -165,6 +180,20 @@ public final class History implements EngineObserver {
     public void refused(String address) {
         metrics.refused();
         add(event(Kind.REFUSED, address, "wrong or missing password"));
+    }
+
+    /** Records a request that an identity may not make. The event has no lock, because it may not exist. */
+    public void denied(String identity, String denial) {
+        add(event(Kind.REFUSED, identity, denial));
+    }
+
+    /**
+     * Records a change of the cluster's members. Older clients know no kind for it, so it has that of an election.
+     *
+     * @param detail what happened to the node, and who did it
+     */
+    public void membersChanged(String node, String detail) {
+        add(event(Kind.ELECTED, node, HistoryEvent.MEMBERS_CHANGED + detail));
     }
 
     /**
@@ -179,6 +208,11 @@ public final class History implements EngineObserver {
     /** Records that a node leads the cluster now. */
     public void elected(String node) {
         add(event(Kind.ELECTED, node, "leads the cluster now"));
+    }
+
+    /** Records that a node leads the cluster now, so that its access file counts. */
+    public void elected(String node, String accessChecksum) {
+        add(event(Kind.ELECTED, node, "leads the cluster now, with the access file " + accessChecksum));
     }
 
     private static HistoryEvent event(Kind kind, String client, String detail) {

@@ -1,5 +1,7 @@
 package io.claviger.server.ldlm;
 
+import io.claviger.engine.Event;
+
 /** Receives the answer to a call. Exactly one of these methods is called, and only once, on the engine's thread. */
 public interface LdlmReply<T> {
 
@@ -11,4 +13,9 @@ public interface LdlmReply<T> {
      * answer. The text is for people.
      */
     void unavailable(String why);
+
+    /** Reports that the caller lacks a role or has reached a limit. Nothing was done. */
+    default void denied(Event.Rejected refusal) {
+        unavailable(refusal.denial());
+    }
 }

@@ -13,6 +13,10 @@ import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Role;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.Need;
 import io.claviger.server.sequencer.Acquisition;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
@@ -29,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A session of LDLM: a gRPC connection or a REST session. It owns the locks that were acquired in it. Any session may
- * unlock or renew a lock if it knows the name and the key.
+ * unlock or renew a lock if it knows the name and the key, and may lock the name.
  *
  * <p>Confined to the engine's thread. Every call gets one answer through its {@link LdlmReply}. The order of the checks
  * and the texts are those of LDLM. Requests for a lock are granted first in, first out (L2), and a cancelled request is
@@ -39,6 +43,7 @@ public final class LdlmSession {
     private static final OwnerKey NO_KEY = new OwnerKey(0, 0);
 
     private final LdlmSessions all;
+    private volatile Gate.Pass pass;
     private final String label;
     private final String address;
     private final Runnable disconnect;
@@ -76,15 +81,30 @@ public final class LdlmSession {
         /** The lock is held with this key, without a lease. */
         HELD,
         /** The lock is held with this key, with a lease. */
-        LEASED
+        LEASED,
+        /** The caller may not lock the name, and the key is not of its own grant. */
+        NOT_ALLOWED
     }
 
-    LdlmSession(LdlmSessions all, String label, String address, Runnable disconnect) {
+    LdlmSession(LdlmSessions all, Gate.Pass pass, String label, String address, Runnable disconnect) {
         this.all = all;
+        this.pass = pass;
         this.label = label;
         this.address = address;
         this.disconnect = disconnect;
         this.log = new SessionLog(label);
+    }
+
+    /**
+     * Returns whether a caller may use this session, which belongs to its first identity (A2). The session then follows
+     * this caller's credential, so that a password can be replaced. Thread-safe.
+     */
+    public boolean accepts(Caller caller) {
+        Caller owner = pass.caller();
+        if (owner.isSameAs(caller) && !owner.isValid()) {
+            pass = all.gate().passFor(caller);
+        }
+        return owner.isSameAs(caller);
     }
 
     /**
@@ -124,7 +144,7 @@ public final class LdlmSession {
     private void unlockNow(UnlockRequest request, LdlmReply<UnlockResponse> reply) {
         String name = request.getName();
         // The request may still wait on a connection whose end only the client has noticed.
-        parsed(request.getKey()).ifPresent(all::withdraw);
+        parsed(request.getKey()).ifPresent(key -> all.withdraw(pass.caller(), key));
         match(name, request.getKey(), reply, (match, key) -> {
             if (match == Match.FREE) {
                 reply.answer(LdlmAnswers.notUnlocked(name, LdlmAnswers.NO_SUCH_LOCK));
@@ -208,8 +228,8 @@ public final class LdlmSession {
             return;
         }
         Command end = all.isKeeping() ? new Command.DetachSession(id(), 0) : new Command.EndSession(origin);
-        Sequencer.pass(all.sequencer().submit(end), ended -> then.run(), closing -> then.run());
-        all.sequencer().unsubscribe(id());
+        Sequencer.pass(pass.submit(end), ended -> then.run(), closing -> then.run());
+        all.gate().unsubscribe(id());
     }
 
     long id() {
@@ -223,11 +243,12 @@ public final class LdlmSession {
     private Acquisition acquire(Acquire asked, LdlmReply<LockResponse> reply) {
         boolean open = admit(reply);
         if (open && notOpened != null && state == State.NEW) {
-            reply.unavailable(LdlmAnswers.refusal(notOpened).getMessage());
+            if (!isDenied(notOpened, reply)) {
+                reply.unavailable(LdlmAnswers.refusal(notOpened).getMessage());
+            }
             open = false;
         }
-        Acquisition acquisition =
-                new Acquisition(all.sequencer(), all.loop(), waiting, id(), new Outcome(asked, reply));
+        Acquisition acquisition = new Acquisition(pass, all.loop(), waiting, id(), new Outcome(asked, reply));
         if (!open) {
             return acquisition;
         }
@@ -235,7 +256,7 @@ public final class LdlmSession {
         Error fault = fault(asked);
         if (fault != null) {
             reply.answer(LdlmAnswers.notLocked(asked.name(), fault));
-        } else if (chosen.isPresent() && !all.reserve(chosen.get(), acquisition)) {
+        } else if (chosen.isPresent() && !all.reserve(chosen.get(), asked.name(), acquisition)) {
             reply.answer(LdlmAnswers.notLocked(asked.name(), LdlmAnswers.KEY_IN_USE));
         } else {
             Command.Acquire command = command(asked, chosen.orElseGet(all::nextKey));
@@ -290,7 +311,13 @@ public final class LdlmSession {
         all.loop()
                 .await(
                         all.sequencer().query(machine -> match(machine, name, key)),
-                        found -> then.as(found, key.orElse(NO_KEY)),
+                        found -> {
+                            if (found == Match.NOT_ALLOWED) {
+                                reply.denied(all.gate().notAllowed(pass.caller(), Need.LOCK, name));
+                            } else {
+                                then.as(found, key.orElse(NO_KEY));
+                            }
+                        },
                         failed -> reply.unavailable("the server does not answer; nothing was done"));
     }
 
@@ -299,8 +326,12 @@ public final class LdlmSession {
         return OwnerKey.parse(key).filter(known -> known.text().equals(key) && !known.equals(NO_KEY));
     }
 
-    private static Match match(LockMachine machine, String name, Optional<OwnerKey> key) {
-        if (key.flatMap(machine::nameHeldBy).filter(name::equals).isPresent()) {
+    private Match match(LockMachine machine, String name, Optional<OwnerKey> key) {
+        boolean held = key.flatMap(machine::nameHeldBy).filter(name::equals).isPresent();
+        if (!pass.caller().may(Role.LOCK, name) && !(held && pass.holds(machine, id(), key.get()))) {
+            return Match.NOT_ALLOWED;
+        }
+        if (held) {
             return machine.isLeased(key.get()) ? Match.LEASED : Match.HELD;
         }
         return machine.isInUse(name) ? Match.OTHER_KEY : Match.FREE;
@@ -328,9 +359,9 @@ public final class LdlmSession {
             long id = all.nextId();
             origin = Origin.unnumbered(id);
             all.opened(this);
-            all.sequencer().subscribe(id, this::notice);
+            pass.subscribe(id, this::notice);
             Command open = new Command.OpenSession(id, all.kind(), 0, all.nextSecret(), label, address);
-            all.loop().await(all.sequencer().submit(open), answer -> opened(id, answer), unknown -> endUnknown());
+            all.loop().await(pass.submit(open), answer -> opened(id, answer), unknown -> endUnknown());
         }
     }
 
@@ -342,7 +373,7 @@ public final class LdlmSession {
             // Let the next request try again, because other sessions may have ended by then.
             state = State.NEW;
             all.closed(this);
-            all.sequencer().unsubscribe(id);
+            all.gate().unsubscribe(id);
         }
     }
 
@@ -352,6 +383,9 @@ public final class LdlmSession {
             if (request != null) {
                 request.granted(granted);
             }
+        }
+        if (notice instanceof Event.Dismissed dismissed && waiting.get(dismissed.key()) != null) {
+            waiting.get(dismissed.key()).dismissed(dismissed);
         }
         // The protocol has no message for a lost lock. The client learns of the loss with its next renewal or unlock.
         if (notice instanceof Event.Lost lost && lost.reason() == LossReason.EXPIRED) {
@@ -395,7 +429,12 @@ public final class LdlmSession {
      * connection has no other. Then the command is sent in the session of the grant.
      */
     private void submitForGrant(
-            OwnerKey key, Function<Origin, Command> command, LdlmReply<?> reply, Consumer<Event.Reply> then) {
+            OwnerKey key, Function<Origin, Command> command, LdlmReply<?> reply, Consumer<Event.Reply> answered) {
+        Consumer<Event.Reply> then = answer -> {
+            if (!isDenied(answer, reply)) {
+                answered.accept(answer);
+            }
+        };
         submit(command.apply(origin), reply, answer -> {
             Event.Rejected refusal = notOpened;
             if (refusal == null || !(answer instanceof Event.Rejected)) {
@@ -412,8 +451,17 @@ public final class LdlmSession {
         });
     }
 
+    /** Answers a call if the engine's reply is a refusal of the caller's identity. */
+    private static boolean isDenied(Event.Reply answer, LdlmReply<?> reply) {
+        if (answer instanceof Event.Rejected rejected && !rejected.denial().isEmpty()) {
+            reply.denied(rejected);
+            return true;
+        }
+        return false;
+    }
+
     private void submit(Command command, LdlmReply<?> reply, Consumer<Event.Reply> then) {
-        CompletionStage<Event.Reply> answer = all.sequencer().submit(command);
+        CompletionStage<Event.Reply> answer = pass.submit(command);
         count(command, answer);
         all.loop().await(answer, then, unknown -> outcomeUnknown(reply));
     }
@@ -479,6 +527,9 @@ public final class LdlmSession {
 
         @Override
         public void refused(Event.Reply answer) {
+            if (isDenied(notOpened == null ? answer : notOpened, reply)) {
+                return;
+            }
             Error error = answer instanceof Event.Granted
                     ? LdlmAnswers.KEY_IN_USE
                     : LdlmAnswers.refusal(notOpened == null ? answer : notOpened);

@@ -4,6 +4,9 @@ import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.LdlmConfig;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Role;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.sequencer.Acquisition;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -30,6 +33,7 @@ public final class LdlmSessions {
     private static final long VARIANT_MASK = 0xc000_0000_0000_0000L;
     private static final long VARIANT = 0x8000_0000_0000_0000L;
 
+    private final Gate gate;
     private final Sequencer sequencer;
     private final MachineLoop loop;
     private final LongSupplier ids;
@@ -38,9 +42,11 @@ public final class LdlmSessions {
     private final Set<LdlmSession> open = new LinkedHashSet<>();
 
     /** The requests with a key of the client's choice, until they are granted, refused or withdrawn. */
-    private final Map<OwnerKey, Acquisition> pending = new HashMap<>();
+    private final Map<OwnerKey, Pending> pending = new HashMap<>();
 
     private boolean closing;
+
+    private record Pending(String name, Acquisition request) {}
 
     /**
      * Creates the sessions of a server.
@@ -48,9 +54,9 @@ public final class LdlmSessions {
      * @param ids generates session ids; each id is used once
      * @param secrets generates random keys; called on the engine's thread only
      */
-    public LdlmSessions(
-            Sequencer sequencer, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
-        this.sequencer = sequencer;
+    public LdlmSessions(Gate gate, MachineLoop loop, LongSupplier ids, Supplier<OwnerKey> secrets, LdlmConfig config) {
+        this.gate = gate;
+        this.sequencer = gate.sequencer();
         this.loop = loop;
         this.ids = ids;
         this.secrets = secrets;
@@ -60,13 +66,24 @@ public final class LdlmSessions {
     /**
      * Creates a session. The engine learns of it with its first request. Thread-safe.
      *
+     * @param caller the identity that the session belongs to (A2)
      * @param label names the client for administrators; at most 1,024 characters
      * @param address the client's network address, see {@link Command.OpenSession}
      * @param disconnect closes the client's connection. It runs if the session ended because the outcome of a request
      *     is unknown
      */
+    public LdlmSession newSession(Caller caller, String label, String address, Runnable disconnect) {
+        return new LdlmSession(this, gate.passFor(caller), label, address, disconnect);
+    }
+
+    /** Creates a session like the other method, for a server without an access file. */
     public LdlmSession newSession(String label, String address, Runnable disconnect) {
-        return new LdlmSession(this, label, address, disconnect);
+        return newSession(Caller.UNRESTRICTED, label, address, disconnect);
+    }
+
+    /** Returns the gate of the server. Thread-safe. */
+    public Gate gate() {
+        return gate;
     }
 
     /** Returns the first candidate whose session has neither locks nor waiting requests. Thread-safe. */
@@ -128,16 +145,17 @@ public final class LdlmSessions {
     }
 
     /** Reserves a key for a request until it is settled. Returns false if another request has reserved the key. */
-    boolean reserve(OwnerKey key, Acquisition request) {
-        request.whenSettled(() -> pending.remove(key, request));
-        return pending.putIfAbsent(key, request) == null;
+    boolean reserve(OwnerKey key, String name, Acquisition request) {
+        Pending reserved = new Pending(name, request);
+        request.whenSettled(() -> pending.remove(key, reserved));
+        return pending.putIfAbsent(key, reserved) == null;
     }
 
-    /** Withdraws the request that has reserved a key, if there is one. */
-    void withdraw(OwnerKey key) {
-        Acquisition request = pending.get(key);
-        if (request != null) {
-            request.abort();
+    /** Withdraws the request that has reserved a key, if there is one and the caller may lock its name. */
+    void withdraw(Caller caller, OwnerKey key) {
+        Pending reserved = pending.get(key);
+        if (reserved != null && caller.may(Role.LOCK, reserved.name())) {
+            reserved.request().abort();
         }
     }
 

@@ -1,5 +1,6 @@
 package io.claviger.server.ldlm;
 
+import io.claviger.engine.Event;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;
@@ -72,6 +73,11 @@ final class SessionLog {
             public void unavailable(String why) {
                 at(Level.DEBUG, session).addKeyValue("error", why).log(kind + " response");
                 reply.unavailable(why);
+            }
+
+            @Override
+            public void denied(Event.Rejected refusal) {
+                reply.denied(refusal);
             }
         };
     }

@@ -1,9 +1,9 @@
 package io.claviger.server.metrics;
 
-import io.claviger.server.sequencer.Admission;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.sequencer.Admission;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.server.access.AccessFile;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBufAllocator;
@@ -33,6 +34,9 @@ public final class Guard implements AutoCloseable {
      */
     public static final Duration LOOK_EVERY = Duration.ofSeconds(2);
 
+    /** The time between two checks of the access file. Two checks and the parsing fit into the 5 s of rule A3. */
+    private static final Duration ACCESS_LOOK_EVERY = Duration.ofSeconds(1);
+
     /** How long a TLS handshake may take. */
     public static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(10);
 
@@ -41,21 +45,28 @@ public final class Guard implements AutoCloseable {
 
     private final @Nullable ReloadingTls tls;
     private final @Nullable PasswordCheck password;
+    private final @Nullable AccessFile access;
     private final Places places;
     private final Backlog backlog = new Backlog();
     private final Handshakes handshakes = new Handshakes();
     private final @Nullable ScheduledExecutorService looking;
     private volatile @Nullable RelayedClients relayed;
 
-    private Guard(@Nullable ReloadingTls tls, @Nullable Password password, int maxConnections) {
+    private Guard(
+            @Nullable ReloadingTls tls, @Nullable Password password, @Nullable AccessFile access, int maxConnections) {
         this.tls = tls;
-        this.password = password == null ? null : new PasswordCheck(password, System::nanoTime);
+        this.access = access;
+        this.password =
+                password == null && access == null ? null : new PasswordCheck(password, access, System::nanoTime);
         this.places = new Places(
                 Places.possible(maxConnections),
-                password != null,
+                this.password != null,
                 Runtime.getRuntime().maxMemory(),
                 tls == null ? 0 : TLS_BYTES);
-        this.looking = tls == null ? null : startLooking(tls);
+        this.looking = tls == null && access == null ? null : startLooking(tls, access);
+        if (access != null) {
+            access.addListener(rules -> places.closeRemovedCallers());
+        }
     }
 
     /**
@@ -69,17 +80,23 @@ public final class Guard implements AutoCloseable {
     public static Guard open(Security security, int maxConnections) throws BadSecurityFileException {
         TlsFiles files = security.tls();
         Password password = security.loadPassword();
-        return new Guard(files == null ? null : new ReloadingTls(files), password, maxConnections);
+        return new Guard(
+                files == null ? null : new ReloadingTls(files), password, security.loadAccess(), maxConnections);
     }
 
     /** Returns a guard without TLS and password, for {@link Security#none()}. */
     public static Guard none() {
-        return new Guard(null, null, Places.DEFAULT_LIMIT);
+        return new Guard(null, null, null, Places.DEFAULT_LIMIT);
     }
 
     /** Returns the password check; empty if clients need no password. */
     public Optional<PasswordCheck> password() {
         return Optional.ofNullable(password);
+    }
+
+    /** Returns the identities; empty if the server has no access file. */
+    public Optional<AccessFile> access() {
+        return Optional.ofNullable(access);
     }
 
     /** Returns the limit of connections. */
@@ -157,7 +174,7 @@ public final class Guard implements AutoCloseable {
         return Optional.ofNullable(tls).map(following -> () -> following.text().newEngine(ByteBufAllocator.DEFAULT));
     }
 
-    /** Stops the checks of the TLS files. Closing twice is harmless. */
+    /** Stops the checks of the files. Closing twice is harmless. */
     @Override
     public void close() {
         if (looking != null) {
@@ -166,10 +183,19 @@ public final class Guard implements AutoCloseable {
         handshakes.close();
     }
 
-    private static ScheduledExecutorService startLooking(ReloadingTls tls) {
+    private static ScheduledExecutorService startLooking(@Nullable ReloadingTls tls, @Nullable AccessFile access) {
         ScheduledExecutorService looking =
-                Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-tls", true));
-        looking.scheduleWithFixedDelay(tls::look, LOOK_EVERY.toMillis(), LOOK_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+                Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-files", true));
+        if (tls != null) {
+            repeat(looking, tls::look, LOOK_EVERY);
+        }
+        if (access != null) {
+            repeat(looking, access::look, ACCESS_LOOK_EVERY);
+        }
         return looking;
+    }
+
+    private static void repeat(ScheduledExecutorService looking, Runnable look, Duration pause) {
+        var unused = looking.scheduleWithFixedDelay(look, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 }

@@ -1,14 +1,24 @@
 package io.claviger.server.security;
 
+import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.AccessRules;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Identity;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Checks passwords. Delays the results for addresses that have sent wrong passwords. Thread-safe; never blocks. */
+/** Finds the caller for a password or a certificate. Delays the results for addresses that have sent wrong passwords. Thread-safe; never blocks. */
 public final class PasswordCheck {
-    private final Password password;
+    private final @Nullable Password password;
+    private final @Nullable AccessFile access;
     private final Throttle throttle;
     private volatile Consumer<@Nullable SocketAddress> refused = address -> {};
 
@@ -27,10 +37,18 @@ public final class PasswordCheck {
      * behaviour. A right password from an address with recent failures waits as long as a wrong one.
      *
      * @param delayNanos how long to wait; 0 or more
+     * @param found the caller with the password; null unless the password is right
      */
-    public record Judgement(Verdict verdict, long delayNanos) {}
+    public record Judgement(
+            Verdict verdict, long delayNanos, @Nullable Caller found) {
+        /** Returns the caller. The password must be right. */
+        public Caller caller() {
+            return Objects.requireNonNull(found, "the password is not right");
+        }
+    }
 
-    PasswordCheck(Password password, LongSupplier nanoClock) {
+    PasswordCheck(@Nullable Password password, @Nullable AccessFile access, LongSupplier nanoClock) {
+        this.access = access;
         this.password = password;
         this.throttle = new Throttle(nanoClock);
     }
@@ -51,30 +69,81 @@ public final class PasswordCheck {
 
     /** Compares without counting the attempt. For connections that have already sent the right password. */
     public boolean isRight(byte[] attempt) {
-        return matches(List.of(attempt));
+        return find(List.of(attempt)) != null;
+    }
+
+    /**
+     * Recognizes a password on a connection that has sent a right one before, without a delay. So an attacker on the same
+     * machine cannot slow down connected clients. If the result is empty, the front must {@link #judge} the attempt.
+     */
+    public Optional<Caller> recognize(Places.Place place, byte[] attempt) {
+        return recognize(place, List.of(attempt));
+    }
+
+    Optional<Caller> recognize(Places.Place place, List<byte[]> readings) {
+        Caller caller = place.isPasswordAccepted() ? find(readings) : null;
+        // People choose the shared password, so another identity must not be able to guess it quickly.
+        return Optional.ofNullable(caller)
+                .filter(found -> !found.name().equals(Identity.SHARED) || place.belongsTo(found));
+    }
+
+    /**
+     * Identifies a client that has sent no password by its certificate; empty if the access file names none of its names.
+     *
+     * @param session null without TLS
+     */
+    public Optional<Caller> byCertificate(@Nullable SSLSession session) {
+        if (access == null || session == null || !access.rules().namesCertificates()) {
+            return Optional.empty();
+        }
+        List<String> names = CertificateNames.of(session);
+        return Caller.of(
+                access,
+                rules -> names.stream()
+                        .flatMap(name -> rules.byCertificate(name).stream())
+                        .findFirst());
+    }
+
+    /** Does the same as the other method, for a connection of Netty. */
+    public Optional<Caller> byCertificate(Channel channel) {
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        return tls == null || !tls.handshakeFuture().isSuccess()
+                ? Optional.empty()
+                : byCertificate(tls.engine().getSession());
     }
 
     /** Checks an attempt with several readings, such as a header with or without a scheme. One of them must match. */
     Judgement judge(@Nullable SocketAddress from, List<byte[]> readings) {
         long delayNanos = throttle.attempt(from);
         if (delayNanos == Throttle.TOO_MANY) {
-            return new Judgement(Verdict.TOO_MANY, 0);
+            return new Judgement(Verdict.TOO_MANY, 0, null);
         }
-        if (matches(readings)) {
-            return new Judgement(Verdict.RIGHT, delayNanos);
+        Caller caller = find(readings);
+        if (caller != null) {
+            return new Judgement(Verdict.RIGHT, delayNanos, caller);
         }
         throttle.failed(from);
         refused.accept(from);
-        return new Judgement(Verdict.WRONG, delayNanos);
+        return new Judgement(Verdict.WRONG, delayNanos, null);
     }
 
-    /** Returns whether one of the readings is the password. Does not count the attempt. */
-    boolean matches(List<byte[]> readings) {
-        boolean right = false;
+    /** Returns the caller with one of the readings as its password; null if there is none. Does not count the attempt. */
+    private @Nullable Caller find(List<byte[]> readings) {
+        boolean shared = false;
+        Caller found = null;
         for (byte[] reading : readings) {
             // Compare all of them, so that the time does not reveal which one matched.
-            right |= password.matches(reading);
+            shared |= password != null && password.matches(reading);
+            if (access != null && reading.length > 0) {
+                String hash = AccessRules.hash(reading);
+                found = Caller.of(access, rules -> rules.byPasswordHash(hash)).orElse(found);
+            }
         }
-        return right;
+        if (found != null || !shared) {
+            return found;
+        }
+        return access == null
+                ? Caller.UNRESTRICTED
+                : Caller.of(access, rules -> Optional.of(rules.shared())).orElseThrow();
     }
 }

@@ -1,8 +1,9 @@
 package io.claviger.server.security;
 
+import io.claviger.server.access.Caller;
 import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.PasswordCheck.Verdict;
 import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -23,12 +25,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the password of every gRPC call, which is in the metadata {@code authorization}. Three forms are accepted: the
  * bare password, as LDLM sends it, {@code Bearer P}, or {@code Basic base64(USER:P)} with any user name. A call without
- * the right password fails with UNAUTHENTICATED and LDLM's message.
+ * the right password fails with UNAUTHENTICATED and LDLM's message. A call without the metadata may have
+ * an identity by its certificate.
  *
  * <p>The health service needs no password: health checks cannot send metadata, and they learn only whether the server
  * accepts requests.
  */
-final class PasswordInterceptor implements ServerInterceptor {
+public final class PasswordInterceptor implements ServerInterceptor {
+    private static final Context.Key<Caller> CALLER = Context.keyWithDefault("caller", Caller.UNRESTRICTED);
+
     static final String MISSING = "missing credentials";
     static final String INVALID = "invalid credentials";
     static final String TOO_MANY = "too many attempts, try again later";
@@ -52,6 +57,11 @@ final class PasswordInterceptor implements ServerInterceptor {
         this.placeOf = placeOf;
     }
 
+    /** Returns the caller of the call that the current thread has begun to handle. */
+    public static Caller caller() {
+        return CALLER.get();
+    }
+
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -59,28 +69,29 @@ final class PasswordInterceptor implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         Iterable<String> values = headers.getAll(AUTHORIZATION);
+        SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        Places.Place place = client == null ? null : placeOf.apply(client);
         if (values == null) {
-            return refuse(call, MISSING);
+            return password.byCertificate(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))
+                    .map(caller -> start(caller, place, call, headers, next))
+                    .orElseGet(() -> refuse(call, MISSING));
         }
         // As in LDLM, only the first value counts.
         List<byte[]> readings = readings(values.iterator().next());
-        SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        Places.Place place = client == null ? null : placeOf.apply(client);
-        // Once a connection has sent the right password, its calls are not delayed. So an attacker on the same machine
-        // cannot slow down connected clients.
-        if (place != null && place.isPasswordAccepted() && password.matches(readings)) {
-            return next.startCall(call, headers);
+        Optional<Caller> known = place == null ? Optional.empty() : password.recognize(place, readings);
+        if (known.isPresent()) {
+            return start(known.get(), place, call, headers, next);
         }
         Judgement judgement = password.judge(client, readings);
         if (judgement.delayNanos() == 0) {
-            return proceed(judgement.verdict(), place, call, headers, next);
+            return proceed(judgement, place, call, headers, next);
         }
         DelayedListener<Q> listener = new DelayedListener<>();
         Context context = Context.current();
         scheduler.schedule(
                 context.wrap(() -> {
                     if (!call.isCancelled()) {
-                        listener.become(proceed(judgement.verdict(), place, call, headers, next));
+                        listener.become(proceed(judgement, place, call, headers, next));
                     }
                 }),
                 judgement.delayNanos(),
@@ -89,21 +100,30 @@ final class PasswordInterceptor implements ServerInterceptor {
     }
 
     private static <Q, A> ServerCall.Listener<Q> proceed(
-            Verdict verdict,
+            Judgement judgement,
             Places.@Nullable Place place,
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
-        return switch (verdict) {
-            case RIGHT -> {
-                if (place != null) {
-                    place.passwordAccepted();
-                }
-                yield next.startCall(call, headers);
-            }
+        return switch (judgement.verdict()) {
+            case RIGHT -> start(judgement.caller(), place, call, headers, next);
             case WRONG -> refuse(call, INVALID);
             case TOO_MANY -> refuse(call, TOO_MANY);
         };
+    }
+
+    private static <Q, A> ServerCall.Listener<Q> start(
+            Caller caller,
+            Places.@Nullable Place place,
+            ServerCall<Q, A> call,
+            Metadata headers,
+            ServerCallHandler<Q, A> next) {
+        if (place != null) {
+            place.identified(caller);
+        }
+        return caller.isNamed()
+                ? Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next)
+                : next.startCall(call, headers);
     }
 
     private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, String why) {

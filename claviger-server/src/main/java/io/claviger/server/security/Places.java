@@ -1,12 +1,15 @@
 package io.claviger.server.security;
 
+import io.claviger.server.access.Caller;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -61,6 +64,7 @@ public final class Places {
     private final Map<String, Integer> takenFrom = new HashMap<>();
     private final Map<SocketAddress, Place> byAddress = new HashMap<>();
     private final Set<Place> strangers = new LinkedHashSet<>();
+    private final Set<Place> ofIdentities = new HashSet<>();
     private final RareMessage refusal = new RareMessage();
     private final Refusals refusals = new Refusals();
     private int taken;
@@ -121,6 +125,15 @@ public final class Places {
             oldestTooMany().ifPresent(Place::closeStranger);
         }
         return Optional.of(place);
+    }
+
+    /** Closes the connections whose credentials the access file no longer accepts (A3). */
+    public void closeRemovedCallers() {
+        List<Place> open;
+        synchronized (this) {
+            open = List.copyOf(ofIdentities);
+        }
+        open.forEach(Place::closeIfRemoved);
     }
 
     /** Returns the limit of the connections that got no place. */
@@ -199,6 +212,7 @@ public final class Places {
         private boolean left;
         private int bytes;
         private volatile @Nullable Future<?> limit;
+        private volatile @Nullable Caller caller;
 
         private Place(@Nullable SocketAddress from, Runnable close) {
             this.from = from;
@@ -219,6 +233,38 @@ public final class Places {
                 strangers.remove(this);
             }
             cancelLimit();
+        }
+
+        /**
+         * Records that the client has proved an identity. The connection is closed when the access file no longer accepts
+         * the newest credential of its first identity.
+         */
+        public void identified(Caller proved) {
+            if (proved.isNamed()) {
+                synchronized (Places.this) {
+                    if (!left && (caller == null || caller.isSameAs(proved))) {
+                        caller = proved;
+                        ofIdentities.add(this);
+                    }
+                }
+            }
+            passwordAccepted();
+            // The file may have changed while the result of the check was delayed.
+            closeIfRemoved();
+        }
+
+        /** Returns whether this is the first identity that the client has proved. */
+        boolean belongsTo(Caller other) {
+            Caller first = caller;
+            return first != null && first.isSameAs(other);
+        }
+
+        private void closeIfRemoved() {
+            Caller first = caller;
+            if (first != null && !first.isValid()) {
+                log.info("Closing a connection of {}, because the access file no longer accepts it", first.name());
+                close.run();
+            }
         }
 
         /** Sets the memory of the connection, when its protocol is known. */
@@ -244,6 +290,7 @@ public final class Places {
                     return;
                 }
                 left = true;
+                ofIdentities.remove(this);
                 free();
             }
             passwordAccepted();

@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.server.access.AccessFile;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,7 +9,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a server for TLS and passwords. Immutable. By default, the server uses plain text and accepts every
+ * The settings of a server for TLS, passwords and identities. Immutable. By default, the server uses plain text and accepts every
  * client. This class contains only the names of the files; {@link Guard#open} reads them.
  *
  * <p>Example:
@@ -26,6 +27,7 @@ public final class Security {
     private final @Nullable TlsFiles tls;
     private final @Nullable Password password;
     private final @Nullable Path passwordFile;
+    private final @Nullable Path accessFile;
 
     private Security(Builder builder) {
         Path certificate = builder.certificate;
@@ -35,6 +37,7 @@ public final class Security {
                 : new TlsFiles(certificate, key, builder.clientCa, builder.clientsOfSystem);
         this.password = builder.password;
         this.passwordFile = builder.passwordFile;
+        this.accessFile = builder.accessFile;
     }
 
     /** Returns the settings without TLS and without a password. */
@@ -54,10 +57,15 @@ public final class Security {
 
     /** Returns whether clients must authenticate, by a password or a certificate. */
     public boolean authenticates() {
-        return hasPassword() || (tls != null && tls.asksClients());
+        return hasPassword() || accessFile != null || (tls != null && tls.asksClients());
     }
 
-    /** Returns whether clients must send a password. */
+    /** Returns the file with the identities and their roles; empty if every accepted client may do everything. */
+    public Optional<Path> accessFile() {
+        return Optional.ofNullable(accessFile);
+    }
+
+    /** Returns whether the server has a shared password. */
     public boolean hasPassword() {
         return password != null || passwordFile != null;
     }
@@ -88,11 +96,18 @@ public final class Security {
         return passwordFile == null ? password : Password.read(passwordFile);
     }
 
+    /** Reads the access file; null if there is none. */
+    @Nullable
+    AccessFile loadAccess() throws BadSecurityFileException {
+        return accessFile == null ? null : AccessFile.open(accessFile, tls != null && tls.clientCa() != null);
+    }
+
     /** Returns the settings, without secrets. */
     @Override
     public String toString() {
         String shownPassword = !hasPassword() ? "none" : passwordFile == null ? "set" : "in " + passwordFile;
-        return "Security[tls=" + (tls == null ? "none" : tls) + ", password=" + shownPassword + "]";
+        return "Security[tls=" + (tls == null ? "none" : tls) + ", password=" + shownPassword
+                + (accessFile == null ? "" : ", access=" + accessFile) + "]";
     }
 
     /** Builds a {@link Security}. Not thread-safe. */
@@ -103,6 +118,7 @@ public final class Security {
         private boolean clientsOfSystem;
         private @Nullable Password password;
         private @Nullable Path passwordFile;
+        private @Nullable Path accessFile;
 
         private Builder() {}
 
@@ -158,6 +174,15 @@ public final class Security {
         public Builder passwordFile(Path file) {
             this.passwordFile = file;
             this.password = null;
+            return this;
+        }
+
+        /**
+         * Sets a file with identities, their roles and their limits. Every client must then prove an identity, or send
+         * the shared {@link #password}. The server follows changes of the file.
+         */
+        public Builder accessFile(Path file) {
+            this.accessFile = file;
             return this;
         }
 

@@ -1,6 +1,5 @@
 package io.claviger.server.sequencer;
 
-import java.util.function.Function;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
@@ -11,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +86,11 @@ public final class Acquisition {
      *     reports the grant of a key by {@link #granted}
      */
     public Acquisition(
-            Function<Command, CompletionStage<Event.Reply>> submitting, MachineLoop loop, Map<OwnerKey, Acquisition> waiting, long session, Outcome outcome) {
+            Function<Command, CompletionStage<Event.Reply>> submitting,
+            MachineLoop loop,
+            Map<OwnerKey, Acquisition> waiting,
+            long session,
+            Outcome outcome) {
         this.submitting = submitting;
         this.loop = loop;
         this.waiting = waiting;

@@ -2,10 +2,12 @@ package io.claviger.server.text;
 
 import static io.claviger.server.text.LineWriter.ascii;
 
+import io.claviger.server.access.Caller;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.PasswordCheck.Verdict;
 import io.claviger.server.security.RelayedClients;
+import io.netty.channel.Channel;
+import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -14,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks the password of a new connection if the server has one. The first line must be {@code .auth,password:P}. The
  * answer is {@code ok}, and then the connection continues like one without a password. Lines that the client has
- * already sent are kept until then.
+ * already sent are kept until then. A client whose certificate names an identity needs no such line.
  */
 final class PasswordStep implements LineHandler {
     private static final Logger log = LoggerFactory.getLogger(PasswordStep.class);
@@ -25,6 +27,7 @@ final class PasswordStep implements LineHandler {
 
     private final TextConnection connection;
     private final PasswordCheck password;
+    private final Channel channel;
 
     /**
      * Ends a connection that sends no line. Otherwise clients without the password could use up the connection limit.
@@ -33,10 +36,11 @@ final class PasswordStep implements LineHandler {
 
     private boolean judged;
 
-    PasswordStep(TextConnection connection, PasswordCheck password) {
+    PasswordStep(TextConnection connection, PasswordCheck password, Channel channel) {
+        this.channel = channel;
         this.connection = connection;
         this.password = password;
-        this.limit = connection.after(TextLimits.PASSWORD_MILLIS, TimeUnit.MILLISECONDS, () -> refuse(REQUIRED));
+        this.limit = connection.after(TextLimits.PASSWORD_MILLIS, TimeUnit.MILLISECONDS, this::timeUp);
     }
 
     @Override
@@ -53,22 +57,29 @@ final class PasswordStep implements LineHandler {
     public void line(Request request) {
         limit.cancel(false);
         if (request.action() != Action.AUTH) {
-            log.warn("No password from {}", RelayedClients.describe(connection.peer()));
-            refuse(REQUIRED);
+            Optional<Caller> caller = password.byCertificate(channel);
+            if (caller.isPresent()) {
+                accept(caller.get()).line(request);
+            } else {
+                log.warn("No password from {}", RelayedClients.describe(connection.peer()));
+                refuse(REQUIRED);
+            }
             return;
         }
         judged = true;
         Judgement judgement = password.judge(connection.peer(), request.password());
         if (judgement.delayNanos() == 0) {
-            tell(judgement.verdict());
+            tell(judgement);
         } else {
-            connection.after(judgement.delayNanos(), TimeUnit.NANOSECONDS, () -> tell(judgement.verdict()));
+            connection.after(judgement.delayNanos(), TimeUnit.NANOSECONDS, () -> tell(judgement));
         }
     }
 
     @Override
     public int maxInput() {
-        return TextLimits.MAX_PASSWORD_LINE;
+        return password.byCertificate(channel).isPresent()
+                ? LineHandler.super.maxInput()
+                : TextLimits.MAX_PASSWORD_LINE;
     }
 
     @Override
@@ -81,15 +92,25 @@ final class PasswordStep implements LineHandler {
         limit.cancel(false);
     }
 
-    private void tell(Verdict verdict) {
+    private void timeUp() {
+        password.byCertificate(channel).ifPresentOrElse(this::accept, () -> refuse(REQUIRED));
+    }
+
+    private LineHandler accept(Caller caller) {
+        LineHandler next = new SingleLockHandler(connection);
+        connection.identified(caller);
+        connection.become(next);
+        return next;
+    }
+
+    private void tell(Judgement judgement) {
         if (connection.isEnding()) {
             return;
         }
-        switch (verdict) {
+        switch (judgement.verdict()) {
             case RIGHT -> {
-                connection.passwordAccepted();
                 connection.answer(OK);
-                connection.become(new SingleLockHandler(connection));
+                accept(judgement.caller());
                 connection.resume();
             }
             case WRONG -> {

@@ -6,10 +6,16 @@ import java.util.Locale;
 
 /** Translates the engine's reasons for a rejection into texts of this protocol. */
 final class Reasons {
+    static final String NOT_ALLOWED = "not allowed";
+
     private Reasons() {}
 
     static String of(Event.Reply reply) {
-        return reply instanceof Event.Rejected rejected ? of(rejected.reason()) : "not held";
+        if (!(reply instanceof Event.Rejected rejected)) {
+            return "not held";
+        }
+        // A refusal for a missing role and one at a limit have the same words.
+        return rejected.denial().isEmpty() ? of(rejected.reason()) : NOT_ALLOWED;
     }
 
     private static String of(Rejection reason) {

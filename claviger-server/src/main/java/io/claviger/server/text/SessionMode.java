@@ -6,6 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
+import io.claviger.server.gate.Need;
 import io.claviger.server.net.LogText;
 import io.claviger.server.text.Request.Form;
 import java.nio.charset.StandardCharsets;
@@ -220,7 +221,10 @@ final class SessionMode implements LineHandler {
         }
     }
 
-    private void stats(byte[] id) {
+    private void stats(byte[] id) throws Refusal {
+        if (!connection.may(Need.SEE_SERVER, TextStats.ACTION)) {
+            throw new Refusal(Reasons.NOT_ALLOWED);
+        }
         pendingStats++;
         connection
                 .front()
@@ -250,6 +254,11 @@ final class SessionMode implements LineHandler {
             PendingLock pending = pendingByKey.get(granted.key());
             if (pending != null) {
                 pending.grantedAtLast(granted);
+            }
+        } else if (notice instanceof Event.Dismissed dismissed) {
+            PendingLock pending = pendingByKey.get(dismissed.key());
+            if (pending != null) {
+                pending.asked(dismissed.asRefusal());
             }
         } else if (notice instanceof Event.Lost lost) {
             lost(lost);

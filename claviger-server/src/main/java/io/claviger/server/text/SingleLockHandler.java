@@ -5,6 +5,7 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
+import io.claviger.server.gate.Need;
 import io.claviger.server.net.LogText;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.text.Request.Form;
@@ -34,6 +35,7 @@ final class SingleLockHandler implements LineHandler {
     private static final byte[] BAD_ACTION = ascii("bad-action");
     private static final byte[] BAD_REQUEST = ascii("bad-request");
     private static final byte[] NOT_HELD = ascii("err,not held");
+    private static final byte[] NOT_ALLOWED = ascii("err," + Reasons.NOT_ALLOWED);
     private static final byte[] SHUTTING_DOWN = ascii("shutting-down");
     private static final byte[] SHUTDOWN_REFUSED = ascii("err,shutdown not allowed");
 
@@ -304,6 +306,8 @@ final class SingleLockHandler implements LineHandler {
     private void notice(Event.Notice notice) {
         if (notice instanceof Event.Granted granted && isWaiting()) {
             granted(granted);
+        } else if (notice instanceof Event.Dismissed && isWaiting()) {
+            finish(NOT_ALLOWED);
         } else if (notice instanceof Event.Lost lost) {
             lost(lost);
         } else if (notice instanceof Event.SessionEnded) {
@@ -324,6 +328,10 @@ final class SingleLockHandler implements LineHandler {
     }
 
     private void stats() {
+        if (!connection.may(Need.SEE_SERVER, TextStats.ACTION)) {
+            finish(NOT_ALLOWED);
+            return;
+        }
         state = State.ASKING;
         connection
                 .front()
@@ -338,6 +346,10 @@ final class SingleLockHandler implements LineHandler {
     }
 
     private void shutdown() {
+        if (!connection.may(Need.CHANGE_SERVER, "stop the server")) {
+            finish(NOT_ALLOWED);
+            return;
+        }
         if (!connection.front().allowsShutdown()
                 || !connection.peer().getAddress().isLoopbackAddress()) {
             log.warn("Shutdown refused to {}", connection.peer());
@@ -345,6 +357,9 @@ final class SingleLockHandler implements LineHandler {
             return;
         }
         state = State.DONE;
+        if (connection.caller().isNamed()) {
+            log.atInfo().addKeyValue("identity", connection.caller().name()).log("Shutdown accepted");
+        }
         connection.answer(SHUTTING_DOWN);
         connection.end(connection.front()::shutDown);
     }
@@ -372,6 +387,9 @@ final class SingleLockHandler implements LineHandler {
     private String shownLock() {
         String name = asked == null ? "" : asked.name();
         long age = (System.nanoTime() - sinceNanos) / 1_000_000_000L;
-        return "Lock: '" + LogText.of(name) + "', client-id: '" + LogText.of(clientId) + "', age: " + age;
+        return "Lock: '" + LogText.of(name) + "', client-id: '" + LogText.of(clientId) + "', age: " + age
+                + (connection.caller().isNamed()
+                        ? ", identity: " + connection.caller().name()
+                        : "");
     }
 }

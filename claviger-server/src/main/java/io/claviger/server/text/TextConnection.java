@@ -2,6 +2,8 @@ package io.claviger.server.text;
 
 import static io.claviger.server.text.LineWriter.ascii;
 
+import io.claviger.server.access.Caller;
+import io.claviger.server.gate.Need;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places.Place;
 import io.claviger.server.security.Refusals;
@@ -46,6 +48,10 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
     private final Backlog.Part waiting;
     private @Nullable Place place;
     private LineHandler lineHandler;
+
+    /** If the server asks for credentials, {@link PasswordStep} replaces this before the first request. */
+    private Caller caller = Caller.UNRESTRICTED;
+
     private @Nullable ByteBuf in;
     private @Nullable ByteBuf out;
     private int scanned;
@@ -81,11 +87,21 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return (InetSocketAddress) channel.remoteAddress();
     }
 
-    /** Records that the client has sent the right password. */
-    void passwordAccepted() {
+    /** Records who the client is. */
+    void identified(Caller proved) {
+        caller = proved;
         if (place != null) {
-            place.passwordAccepted();
+            place.identified(proved);
         }
+    }
+
+    Caller caller() {
+        return caller;
+    }
+
+    /** Returns whether the client may do something with the whole server. Records a refusal. */
+    boolean may(Need need, String action) {
+        return front.gate().refusal(caller, need, action).isEmpty();
     }
 
     void become(LineHandler next) {
@@ -186,7 +202,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        front.password().ifPresent(password -> lineHandler = new PasswordStep(this, password));
+        front.password().ifPresent(password -> lineHandler = new PasswordStep(this, password, channel));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.claviger.server.text;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.net.Front;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Guard;
@@ -44,6 +45,7 @@ public final class TextFront implements Front {
 
     private final ServerConfig config;
     private final Guard guard;
+    private final Gate gate;
     private final Sequencer sequencer;
     private final Runnable shutdown;
     private final @Nullable NativeSessions natives;
@@ -68,14 +70,15 @@ public final class TextFront implements Front {
     public TextFront(
             ServerConfig config,
             Guard guard,
-            Sequencer sequencer,
+            Gate gate,
             SessionIds sessions,
             Runnable shutdown,
             @Nullable NativeSessions natives,
             MachineLoop machine) {
         this.config = config;
         this.guard = guard;
-        this.sequencer = sequencer;
+        this.gate = gate;
+        this.sequencer = gate.sequencer();
         this.sessions = sessions;
         this.shutdown = shutdown;
         this.natives = natives;
@@ -143,6 +146,10 @@ public final class TextFront implements Front {
     /** Returns the password check; empty if clients need no password. */
     Optional<PasswordCheck> password() {
         return guard.password();
+    }
+
+    Gate gate() {
+        return gate;
     }
 
     Sequencer sequencer() {

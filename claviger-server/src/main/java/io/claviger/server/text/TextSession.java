@@ -6,6 +6,7 @@ import io.claviger.engine.Limits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.security.Network;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class TextSession {
     private final TextConnection connection;
     private final Sequencer sequencer;
+    private final Gate.Pass pass;
     private final Origin origin;
 
     /** Answers that wait for the replies to earlier commands, each with the number of these commands. */
@@ -58,7 +60,8 @@ final class TextSession {
         this.connection = connection;
         this.sequencer = connection.front().sequencer();
         this.origin = Origin.unnumbered(id);
-        sequencer.subscribe(
+        this.pass = connection.front().gate().passFor(connection.caller());
+        pass.subscribe(
                 id,
                 notice -> onLoop(() -> {
                     if (!ended) {
@@ -108,7 +111,7 @@ final class TextSession {
         }
         ended = true;
         pass(new Command.EndSession(origin), reply -> then.run());
-        sequencer.unsubscribe(origin.session());
+        connection.front().gate().unsubscribe(origin.session());
     }
 
     /**
@@ -139,7 +142,7 @@ final class TextSession {
     }
 
     private void pass(Command command, Consumer<Event.Reply> then) {
-        CompletionStage<Event.Reply> stage = sequencer.submit(command);
+        CompletionStage<Event.Reply> stage = pass.submit(command);
         CompletableFuture<Event.Reply> future = stage.toCompletableFuture();
         if (future.isDone() && !future.isCompletedExceptionally()) {
             then.accept(future.join());

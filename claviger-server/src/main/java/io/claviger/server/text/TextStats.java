@@ -8,6 +8,9 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** The statistics in the answer to {@code .stats}. */
 final class TextStats {
+    /** The words for this request in a refusal. */
+    static final String ACTION = "read the statistics";
+
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String PEAK = "VmHWM:";
     private static final long KEEP_NANOS = 1_000_000_000L;

@@ -1,6 +1,10 @@
 package io.claviger.server.wire;
 
-import io.claviger.server.security.Backlog;
+import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.AccessRules;
+import io.claviger.server.access.Caller;
+import io.claviger.server.security.Guard;
+import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;
 import io.claviger.server.sequencer.MachineLoop;
@@ -22,13 +26,15 @@ import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the native protocol on a Unix domain socket. Only processes of the server's user and of root may connect. The
- * kernel tells the server the user of each client, so no password is needed. Thread-safe.
+ * Serves the native protocol on a Unix domain socket. The kernel tells the server the user of each client, so no
+ * password is needed. The server's user and root are administrators. Other users may connect only if the access file
+ * names them. With an access file, a password decides before the user does. Thread-safe.
  */
 public final class LocalSocket implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(LocalSocket.class);
@@ -38,7 +44,8 @@ public final class LocalSocket implements AutoCloseable {
     /** Administration needs few connections. If there are too many, idle ones without a session are closed first. */
     private final Places places = new Places(Places.ALWAYS, true);
 
-    private final Backlog backlog;
+    private final Guard guard;
+    private final Consumer<AccessRules> rulesChanged;
 
     private final SocketFile socket;
     private final UserPrincipal owner;
@@ -46,9 +53,10 @@ public final class LocalSocket implements AutoCloseable {
             1, new DefaultThreadFactory("claviger-socket", true), NioIoHandler.newFactory());
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
-    private LocalSocket(SocketFile socket, Backlog backlog) throws IOException {
+    private LocalSocket(SocketFile socket, Guard guard) throws IOException {
         this.socket = socket;
-        this.backlog = backlog;
+        this.guard = guard;
+        this.rulesChanged = rules -> guard.access().ifPresent(this::follow);
         this.owner = Files.getOwner(socket.file());
     }
 
@@ -60,11 +68,11 @@ public final class LocalSocket implements AutoCloseable {
      * @param file the path of the socket; its folder must exist
      * @throws SocketFileException if the socket cannot be created; then nothing has changed
      */
-    public static LocalSocket open(Path file, NativeSessions sessions, MachineLoop machine, Backlog backlog)
+    public static LocalSocket open(Path file, NativeSessions sessions, MachineLoop machine, Guard guard)
             throws SocketFileException {
         SocketFile made = SocketFile.create(file);
         try {
-            LocalSocket opened = new LocalSocket(made, backlog);
+            LocalSocket opened = new LocalSocket(made, guard);
             opened.serve(sessions, machine);
             return opened;
         } catch (IOException failed) {
@@ -85,35 +93,55 @@ public final class LocalSocket implements AutoCloseable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        Optional<Place> place =
-                                isAllowed(channel) ? places.enter(null, channel::close) : Optional.empty();
-                        if (place.isEmpty()) {
-                            log.warn("A connection to {} was refused", socket.file());
-                            channel.close();
-                            return;
-                        }
-                        channel.closeFuture().addListener(closed -> place.get().leave());
-                        connections.add(channel);
-                        channel.pipeline()
-                                .addLast(new NativeConnection(
-                                        sessions, machine, Optional.empty(), true, channel, place.get(), backlog));
+                        accept(channel, sessions, machine);
                     }
                 })
                 .register()
                 .syncUninterruptibly();
+        guard.access().ifPresent(file -> {
+            file.addListener(rulesChanged);
+            follow(file);
+        });
         log.atInfo().addKeyValue("socket", socket.file()).log("IPC server started");
     }
 
-    private boolean isAllowed(Channel channel) {
+    private void accept(Channel channel, NativeSessions sessions, MachineLoop machine) {
         UserPrincipal user = channel.config()
                 .getOption(NioChannelOption.of(ExtendedSocketOptions.SO_PEERCRED))
                 .user();
-        return user.equals(owner) || ROOT.equals(user.getName());
+        boolean administrator = user.equals(owner) || ROOT.equals(user.getName());
+        Optional<Caller> peer = administrator
+                ? Optional.of(Caller.UNRESTRICTED)
+                : guard.access().flatMap(file -> Caller.of(file, rules -> rules.byUser(user.getName())));
+        // Other users count as ordinary clients, so that they cannot keep an administrator out.
+        Optional<Place> place =
+                peer.flatMap(known -> (administrator ? places : guard.places()).enter(null, channel::close));
+        if (place.isEmpty()) {
+            log.warn("A connection of the user {} to {} was refused", user.getName(), socket.file());
+            channel.close();
+            return;
+        }
+        channel.closeFuture().addListener(closed -> place.get().leave());
+        connections.add(channel);
+        Optional<PasswordCheck> password = guard.access().flatMap(file -> guard.password());
+        channel.pipeline()
+                .addLast(new NativeConnection(
+                        sessions, machine, password, administrator, peer, channel, place.get(), guard.backlog()));
+    }
+
+    private synchronized void follow(AccessFile file) {
+        places.closeRemovedCallers();
+        try {
+            socket.openToAllUsers(file.rules().namesUsers());
+        } catch (IOException failed) {
+            log.warn("The permissions of the socket {} cannot be changed: {}", socket.file(), failed.getMessage());
+        }
     }
 
     /** Deletes the file, unless another server has replaced it, and ends all connections. Closing twice is harmless. */
     @Override
     public void close() {
+        guard.access().ifPresent(file -> file.removeListener(rulesChanged));
         remove(socket);
         connections.close().awaitUninterruptibly(CLOSE_MILLIS);
         loop.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MILLIS);

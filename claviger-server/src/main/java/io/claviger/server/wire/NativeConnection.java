@@ -1,11 +1,11 @@
 package io.claviger.server.wire;
 
 import io.claviger.engine.ByteReader;
+import io.claviger.server.access.Caller;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Network;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.PasswordCheck.Verdict;
 import io.claviger.server.security.Places.Place;
 import io.claviger.server.security.RelayedClients;
 import io.claviger.server.security.TlsEvents;
@@ -19,6 +19,7 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +58,8 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     private final MachineLoop machine;
     private final Optional<PasswordCheck> password;
     private final boolean sameUser;
+    private final Optional<Caller> peer;
+    private volatile @Nullable Caller caller;
     private final Channel channel;
     private final Place place;
     private final Backlog.Part incoming;
@@ -88,6 +91,20 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
             Channel channel,
             Place place,
             Backlog backlog) {
+        this(sessions, machine, password, sameUser, Optional.empty(), channel, place, backlog);
+    }
+
+    /** @param peer who the client is if it sends no password, by the user of a Unix socket */
+    NativeConnection(
+            NativeSessions sessions,
+            MachineLoop machine,
+            Optional<PasswordCheck> password,
+            boolean sameUser,
+            Optional<Caller> peer,
+            Channel channel,
+            Place place,
+            Backlog backlog) {
+        this.peer = peer;
         this.machine = machine;
         this.password = password;
         this.sameUser = sameUser;
@@ -279,12 +296,17 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
     @Override
     public void admit(String attempt, Runnable accepted) {
         if (password.isEmpty()) {
-            place.passwordAccepted();
-            accepted.run();
+            accept(Caller.UNRESTRICTED, accepted);
+            return;
+        }
+        Optional<Caller> known =
+                attempt.isEmpty() ? peer.or(() -> password.get().byCertificate(channel)) : Optional.empty();
+        if (known.isPresent()) {
+            accept(known.get(), accepted);
             return;
         }
         Judgement judgement = password.get().judge(channel.remoteAddress(), attempt.getBytes(StandardCharsets.UTF_8));
-        Runnable verdict = () -> tell(judgement.verdict(), attempt.isEmpty(), accepted);
+        Runnable verdict = () -> tell(judgement, attempt.isEmpty(), accepted);
         if (judgement.delayNanos() == 0) {
             verdict.run();
         } else {
@@ -292,12 +314,20 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
         }
     }
 
-    private void tell(Verdict verdict, boolean missing, Runnable accepted) {
-        switch (verdict) {
-            case RIGHT -> {
-                place.passwordAccepted();
-                accepted.run();
-            }
+    private void accept(Caller identified, Runnable accepted) {
+        caller = identified;
+        place.identified(identified);
+        accepted.run();
+    }
+
+    @Override
+    public Caller caller() {
+        return Objects.requireNonNull(caller, "the client is not identified yet");
+    }
+
+    private void tell(Judgement judgement, boolean missing, Runnable accepted) {
+        switch (judgement.verdict()) {
+            case RIGHT -> accept(judgement.caller(), accepted);
             case WRONG -> {
                 log.warn(
                         "{} password from {}",

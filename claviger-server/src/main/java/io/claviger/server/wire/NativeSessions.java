@@ -2,6 +2,7 @@ package io.claviger.server.wire;
 
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread, on which the sequencer delivers notices. The streams are used on that thread too.
  */
 public final class NativeSessions {
-    private final Sequencer sequencer;
+    private final Gate gate;
     private final LongSupplier ids;
     private final Supplier<OwnerKey> secrets;
     private final Executor turns;
@@ -33,23 +34,27 @@ public final class NativeSessions {
     /**
      * Creates the sessions of a server.
      *
-     * @param sequencer delivers replies and notices on the confining thread
+     * @param gate its sequencer delivers replies and notices on the confining thread
      * @param ids generates session ids; each id is used once
      * @param secrets generates random secrets
      * @param turns runs a task on the confining thread, after the tasks that were submitted before
      * @param status the information for administrators that the engine does not have
      */
     public NativeSessions(
-            Sequencer sequencer, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
-        this.sequencer = sequencer;
+            Gate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
+        this.gate = gate;
         this.ids = ids;
         this.secrets = secrets;
         this.turns = turns;
         this.status = status;
     }
 
+    Gate gate() {
+        return gate;
+    }
+
     Sequencer sequencer() {
-        return sequencer;
+        return gate.sequencer();
     }
 
     ServerStatus status() {
@@ -84,9 +89,9 @@ public final class NativeSessions {
 
     /** Passes the notices of a session to a stream. Returns the stream that got them before; null if there was none. */
     @Nullable
-    NativeStream attach(long session, NativeStream stream) {
+    NativeStream attach(long session, Gate.Pass pass, NativeStream stream) {
         NativeStream older = bySession.put(session, stream);
-        sequencer.subscribe(session, stream::notice);
+        pass.subscribe(session, stream::notice);
         return older;
     }
 
@@ -94,7 +99,7 @@ public final class NativeSessions {
     void detach(long session, NativeStream stream) {
         if (bySession.get(session) == stream) {
             bySession.remove(session);
-            sequencer.unsubscribe(session);
+            gate.unsubscribe(session);
         }
     }
 

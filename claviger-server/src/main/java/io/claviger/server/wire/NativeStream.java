@@ -7,9 +7,7 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.history.History;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
@@ -18,13 +16,12 @@ import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.Apply;
 import io.claviger.wire.Response;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The native protocol on one connection. Opens or continues a session, submits the client's commands in order, answers
@@ -35,17 +32,10 @@ import org.slf4j.LoggerFactory;
  * are sent in the order in which the engine caused them, at most once per turn of the thread. A ping waits for
  * nothing, so that the client can tell a slow disk from a frozen server (L7).
  *
- * <p><b>The client frame that a response names</b> (S7). The client counts its validity from the sending of this frame.
- * So the frame must have been applied before the engine caused the response. The engine may deliver a notice later in
- * the same turn as the command that caused it. So a frame counts as applied only from the next turn on. A frame without
- * commands never counts, because nothing is applied for it.
- *
  * <p>Confined to the thread of its {@link NativeSessions}. {@link #opened()} must be called first, and
  * {@link #closed()} or {@link #gone()} last.
  */
 public final class NativeStream {
-    private static final Logger log = LoggerFactory.getLogger(NativeStream.class);
-
     /** How many commands may be pending. Above this, the server stops reading from the client. */
     private static final int MAX_UNANSWERED = 4_096;
 
@@ -60,7 +50,6 @@ public final class NativeStream {
     private final Outbox outbox = new Outbox();
     private final Runnable flushTask = this::flushInTurn;
     private final Runnable flushNextTurnTask;
-    private final Runnable raiseTask = this::raiseInTurn;
     private State state = State.NEW;
 
     /** The session that this connection has or wants to continue; 0 = none. */
@@ -69,8 +58,8 @@ public final class NativeStream {
     private int attachment;
     private boolean administers;
 
-    /** The administrator on this connection, for the history. */
-    private String administrator = "";
+    /** Null until the client is identified. */
+    private @Nullable NativeClient client;
 
     private boolean connectionBound;
     private boolean attached;
@@ -103,16 +92,10 @@ public final class NativeStream {
      */
     private final Queue<PendingFrame> pending = new ConcurrentLinkedQueue<>();
 
-    /**
-     * The numbers of three frames: the newest that arrived, the newest whose commands are answered, and the one that
-     * responses name.
-     */
+    /** The number of the newest frame that arrived. */
     private long received;
 
-    private long answeredFrame;
-    private long applied;
-    private long raiseTo;
-    private boolean raiseScheduled;
+    private final AppliedFrames applied;
     private boolean flushScheduled;
 
     /** The progress of the connection. */
@@ -139,6 +122,7 @@ public final class NativeStream {
     public NativeStream(NativeSessions sessions, Outbound out) {
         this.sessions = sessions;
         this.out = out;
+        this.applied = new AppliedFrames(sessions::later);
         this.flushNextTurnTask = () -> sessions.later(flushTask);
     }
 
@@ -162,7 +146,8 @@ public final class NativeStream {
                 pings = true;
                 pingUnanswered = true;
             } else {
-                frame.requests().forEach(this::check);
+                // All requests of a frame are checked before one of them is submitted.
+                frame.requests().forEach(request -> RequestForms.check(request, administers, session));
                 // A byte of UTF-8 may take two bytes in a string.
                 long bytes = 2L * length + REQUEST_BYTES * (frame.requests().size() + 1L);
                 frames.add(new WaitingFrame(frame, bytes));
@@ -215,6 +200,10 @@ public final class NativeStream {
         }
         sessionEnded |= notice instanceof Event.SessionEnded;
         add(new Response.Told(0, notice));
+        if (notice instanceof Event.Dismissed && !connectionBound) {
+            // An older client skips this notice. On its next connection, it repeats the request and gets the refusal.
+            sessions.later(() -> finish(false, "the roles of this identity have changed"));
+        }
         flushLater();
     }
 
@@ -230,23 +219,14 @@ public final class NativeStream {
     }
 
     private void begin(ClientFrame first) {
-        if (first.requests().size() != 1 || !(first.requests().get(0) instanceof Request.Opening opening)) {
-            throw new CorruptDataException("the first frame must open a session, continue one, or administer");
-        }
-        applied = first.number() - 1;
-        answeredFrame = applied;
+        Request.Opening opening = RequestForms.opening(first);
+        applied.begin(first.number());
         state = State.OPENING;
         if (opening instanceof Request.Attach attach) {
-            if (attach.attachment() < 2) {
-                throw new CorruptDataException("the first connection of a session must have the connection epoch 1");
-            }
             session = attach.session();
             attachment = attach.attachment();
         }
-        if (opening instanceof Request.Administer administer) {
-            administers = true;
-            administrator = History.cut(administer.label());
-        }
+        administers = opening instanceof Request.Administer;
         // Read nothing more until the password is checked. Otherwise clients without the password could fill the
         // memory.
         reading = false;
@@ -258,11 +238,12 @@ public final class NativeStream {
         if (state == State.OVER) {
             return;
         }
+        client = new NativeClient(sessions, out.caller(), opening, out.isSameUser());
         Optional<String> outage = sessions.sequencer().outage();
         if (outage.isPresent()) {
             // Administrators are not accepted either, so that they try the other nodes.
             if (administers) {
-                add(new Response.Nodes(0, sessions.status().cluster().states(), outage.get()));
+                add(client().nodes(outage.get()));
             }
             finish(false, outage.get());
         } else if (opening instanceof Request.Open open) {
@@ -280,20 +261,20 @@ public final class NativeStream {
         attachment = 1;
         connectionBound = open.ttlNanos() == 0;
         SessionKind kind = connectionBound ? SessionKind.CONNECTION : SessionKind.TIMED;
-        sessions.attach(session, this);
+        sessions.attach(session, client().pass(), this);
         Command command = new Command.OpenSession(
                 session, kind, open.ttlNanos(), OwnerKeys.hash(secret), open.label(), out.address());
         Sequencer.pass(
-                sessions.sequencer().submit(command),
+                client().submit(command),
                 reply -> {
                     if (reply instanceof Event.Rejected rejected) {
-                        refused(rejected.reason());
+                        refused(rejected);
                     } else if (state == State.OVER) {
                         // The client has not received the secret, so it can never continue this session.
                         endSession();
                     } else {
                         attached = true;
-                        frameAnswered(frame);
+                        applied.answered(frame);
                         begun(new Response.Opened(Protocol.LEVEL, session, secret));
                     }
                 },
@@ -303,18 +284,19 @@ public final class NativeStream {
     private void attach(Request.Attach attach, long frame) {
         Command command = new Command.AttachSession(session, OwnerKeys.hash(attach.secret()), attachment);
         Sequencer.pass(
-                sessions.sequencer().submit(command),
+                client().submit(command),
                 reply -> {
                     if (reply instanceof Event.Rejected rejected) {
-                        refused(rejected.reason());
+                        refused(rejected);
                     } else if (state != State.OVER) {
                         attached = true;
-                        NativeStream older = sessions.attach(session, this);
+                        NativeStream older = sessions.attach(session, client().pass(), this);
                         if (older != null) {
                             older.superseded();
                         }
-                        frameAnswered(frame);
+                        applied.answered(frame);
                         begun(new Response.Accepted(Protocol.LEVEL));
+                        client().pass().continued(session);
                     }
                 },
                 this::failed);
@@ -327,10 +309,12 @@ public final class NativeStream {
         flushLater();
     }
 
-    private void refused(Rejection reason) {
+    private void refused(Event.Rejected refusal) {
         if (state != State.OVER) {
-            add(new Response.Told(0, new Event.Rejected(session, reason)));
-            finish(false, "the session was refused: " + reason);
+            add(new Response.Told(0, refusal));
+            finish(
+                    false,
+                    refusal.denial().isEmpty() ? "the session was refused: " + refusal.reason() : refusal.denial());
         }
     }
 
@@ -343,28 +327,6 @@ public final class NativeStream {
     }
 
     // ------------------------------------------------------------------------------------------ requests
-
-    /**
-     * Checks that the client may send this request. All requests of a frame are checked before one of them is
-     * submitted.
-     */
-    private void check(Request request) {
-        if (!administers && session == 0) {
-            throw new CorruptDataException("a request before the session was open");
-        }
-        boolean allowed = request instanceof Apply apply
-                ? administers == apply.command() instanceof Command.AdminCommand
-                : administers == request instanceof Request.AdminQuestion;
-        if (!allowed || request instanceof Request.Opening) {
-            throw new CorruptDataException(request.getClass().getSimpleName() + " is not allowed on this connection");
-        }
-        boolean numbered = !(request instanceof Request.Verify || request instanceof Request.ReportExit)
-                && !(request instanceof Apply apply && apply.command() instanceof Command.RenewSession);
-        long sequence = request.sequence();
-        if (numbered ? sequence < 1 || sequence >= Limits.MAX_NUMBER : sequence != 0) {
-            throw new CorruptDataException("the sequence number " + sequence + " is not allowed for this request");
-        }
-    }
 
     /** Submits requests until one of them has to wait. */
     private void advance() {
@@ -386,7 +348,7 @@ public final class NativeStream {
                 submit(apply, bytes, frame.number());
             } else if (request instanceof Request.ReportExit report) {
                 next++;
-                sessions.status().history().commandEnded(report.key(), report.exitStatus());
+                client().commandEnded(report);
             } else if (submitted > answered || outbox.hasFullFrame()) {
                 // A question waits while a full frame is unsent. So a client that does not read its answers cannot
                 // cause more long ones.
@@ -424,12 +386,8 @@ public final class NativeStream {
     private void submit(Apply apply, int bytes, long frame) {
         // The callback must not keep the command, which the sequencer may reject and forget.
         long sequence = apply.sequence();
-        if (apply.command() instanceof Command.Revoke revoke) {
-            sessions.status().history().unlocking(revoke.name(), administrator);
-        }
         submitted++;
-        CompletableFuture<Event.Reply> stage =
-                sessions.sequencer().submit(apply.command()).toCompletableFuture();
+        CompletableFuture<Event.Reply> stage = client().submit(apply.command()).toCompletableFuture();
         if (stage.isDone() && !stage.isCompletedExceptionally()) {
             answered++;
             answer(sequence, frame, stage.join());
@@ -444,7 +402,7 @@ public final class NativeStream {
                     if (state == State.OPEN) {
                         answer(sequence, frame, reply);
                         while (!pending.isEmpty() && pending.element().submitted() <= answered) {
-                            frameAnswered(pending.remove().number());
+                            applied.answered(pending.remove().number());
                         }
                         advance();
                         flushLater();
@@ -455,16 +413,10 @@ public final class NativeStream {
 
     private void answer(long sequence, long frame, Event.Reply reply) {
         sessionEnded |= reply instanceof Event.SessionEnded;
-        if (reply instanceof Event.Revoked revoked) {
-            log.atInfo()
-                    .addKeyValue("lock", revoked.name())
-                    .addKeyValue("holders", revoked.count())
-                    .log("Unlocked by an administrator");
-        }
         add(
                 reply instanceof Event.SessionRenewed
                         ? new Response.HeartbeatApplied(frame)
-                        : new Response.Told(sequence, reply));
+                        : new Response.Told(sequence, client().answered(reply)));
     }
 
     private void frameSubmitted(ClientFrame frame) {
@@ -472,7 +424,7 @@ public final class NativeStream {
             return;
         }
         if (submitted == answered) {
-            frameAnswered(frame.number());
+            applied.answered(frame.number());
         } else {
             pending.add(new PendingFrame(frame.number(), submitted));
         }
@@ -480,12 +432,8 @@ public final class NativeStream {
 
     private void ask(Request question) {
         asking = true;
-        CompletionStage<? extends Response> stage = question instanceof Request.ManageNodes manage
-                ? sessions.askCluster(manage)
-                : sessions.sequencer()
-                        .query(new Questions(sessions.status(), session, out.isSameUser()).read(question));
         Sequencer.pass(
-                stage,
+                client().ask(question, session),
                 answer -> {
                     asking = false;
                     if (state == State.OPEN) {
@@ -497,31 +445,14 @@ public final class NativeStream {
                 this::failed);
     }
 
-    private void frameAnswered(long number) {
-        answeredFrame = Math.max(answeredFrame, number);
-        if (!raiseScheduled) {
-            scheduleRaise();
-        }
-    }
-
-    private void scheduleRaise() {
-        raiseScheduled = true;
-        raiseTo = answeredFrame;
-        sessions.later(raiseTask);
-    }
-
-    private void raiseInTurn() {
-        raiseScheduled = false;
-        applied = raiseTo;
-        if (answeredFrame > raiseTo && state != State.OVER) {
-            scheduleRaise();
-        }
+    private NativeClient client() {
+        return Objects.requireNonNull(client, "the client is not identified yet");
     }
 
     // ------------------------------------------------------------------------------------------ responses
 
     private void add(Response response) {
-        outbox.add(applied, response);
+        outbox.add(applied.newest(), response);
         if (outbox.hasFullFrame()) {
             outbox.sendReady(out);
             reportMemory();
@@ -583,7 +514,7 @@ public final class NativeStream {
             return;
         }
         state = State.OVER;
-        outbox.add(applied, new Response.Closed(refused, reason));
+        outbox.add(applied.newest(), new Response.Closed(refused, reason));
         outbox.sendAll(out);
         letGo();
         out.end();
@@ -603,6 +534,6 @@ public final class NativeStream {
     }
 
     private void endSession() {
-        sessions.sequencer().submit(new Command.EndSession(new Origin(session, attachment, 0, 0)));
+        client().submit(new Command.EndSession(new Origin(session, attachment, 0, 0)));
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.server.wire;
 
+import io.claviger.server.access.Caller;
 import io.claviger.server.security.Network;
 import java.nio.ByteBuffer;
 
@@ -31,6 +32,11 @@ public interface Outbound {
      */
     default void admit(String password, Runnable accepted) {
         accepted.run();
+    }
+
+    /** Returns who the client is, after {@link #admit} has accepted it. */
+    default Caller caller() {
+        return Caller.UNRESTRICTED;
     }
 
     /** Returns the client's network address as {@link Network} defines it; empty if it has none. */

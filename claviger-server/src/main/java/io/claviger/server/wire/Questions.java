@@ -9,6 +9,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionView;
 import io.claviger.server.FrontAddress;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Role;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.net.Front;
 import io.claviger.wire.HistoryEvent;
@@ -21,16 +23,19 @@ import io.claviger.wire.Shortage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * Answers questions about the state of the engine. A page ends early if its content is long.
+ * Answers questions about the state of the engine. A page ends early if its content is long. Names that the caller may
+ * not see are left out before a page is cut, so that its length and its end reveal nothing (S14).
  *
  * @param server the information that the engine does not have
+ * @param caller the client, which {@link NativeClient} has allowed to ask the question
  * @param session the session of the client
  * @param showsKeys whether the client may see the keys of locks, which allow it to release them
  */
-record Questions(ServerStatus server, long session, boolean showsKeys) {
+record Questions(ServerStatus server, Caller caller, long session, boolean showsKeys) {
     /** The approximate limit of an answer in bytes. */
     private static final int ANSWER_BYTES = 2 * 1024 * 1024;
 
@@ -88,16 +93,19 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
         return new Response.Records(read.sequence(), found, false);
     }
 
-    private static Response records(LockMachine machine, Request.ListRecords list) {
-        List<RecordView> page = machine.records(list.prefix(), list.after(), list.limit(), RECORDS_BYTES);
+    private Response records(LockMachine machine, Request.ListRecords list) {
+        Predicate<String> visible = caller::maySeeRecord;
+        List<RecordView> page = machine.records(list.prefix(), list.after(), visible, list.limit(), RECORDS_BYTES);
         boolean more = !page.isEmpty()
-                && !machine.records(list.prefix(), page.get(page.size() - 1).key(), 1, 0)
+                && !machine.records(list.prefix(), page.get(page.size() - 1).key(), visible, 1, 0)
                         .isEmpty();
         return new Response.Records(list.sequence(), page, more);
     }
 
     private Response locks(LockMachine machine, Request.ListLocks list) {
-        List<LockView> found = machine.locks(list.prefix(), list.after(), list.limit() + 1, list.maxWaiters());
+        List<LockView> found = caller.maySeeServer() || caller.mayAll(Role.LOCK)
+                ? machine.locks(list.prefix(), list.after(), list.limit() + 1, list.maxWaiters())
+                : machine.locks(list.prefix(), list.after(), caller::maySeeLock, list.limit() + 1, list.maxWaiters());
         List<LockView> page = fitting(found.subList(0, Math.min(list.limit(), found.size())), Questions::length);
         return new Response.Locks(
                 list.sequence(), page.stream().map(this::shown).toList(), page.size() < found.size(), List.of());
@@ -107,7 +115,7 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
         List<LockView> found = machine.lock(read.name(), read.maxWaiters()).stream()
                 .map(this::shown)
                 .toList();
-        return new Response.Locks(read.sequence(), found, false, machine.suspectedCycle(read.name()));
+        return new Response.Locks(read.sequence(), found, false, caller.visible(machine.suspectedCycle(read.name())));
     }
 
     private static Response sessions(LockMachine machine, Request.ListSessions list) {
@@ -118,7 +126,8 @@ record Questions(ServerStatus server, long session, boolean showsKeys) {
     }
 
     private Response history(Request.ReadHistory read) {
-        List<HistoryEvent> found = server.history().newest(read.name(), read.before(), read.limit() + 1);
+        List<HistoryEvent> found =
+                server.history().newest(read.name(), caller::maySee, read.before(), read.limit() + 1);
         List<HistoryEvent> page = fitting(
                 found.subList(0, Math.min(read.limit(), found.size())),
                 event -> length(event.lock(), event.client(), event.detail()));

@@ -27,7 +27,7 @@ import java.security.SecureRandom;
 import java.util.Objects;
 
 /**
- * A unix socket that is a file which only its owner may open, from its creation to its end.
+ * A unix socket that is a file which only its owner may open, unless the server opens it to all users.
  *
  * <p><b>Creation.</b> {@code bind} creates the file with the permissions that the umask allows. A {@code chmod}
  * afterwards would be too late for clients that have already connected. The umask cannot be changed for a moment
@@ -41,6 +41,7 @@ import java.util.Objects;
 final class SocketFile {
     private static final String PRIVATE_FOLDER = "rwx------";
     private static final String PRIVATE_FILE = "rw-------";
+    private static final String PUBLIC_FILE = "rw-rw-rw-";
     private static final int TYPE_MASK = 0170000;
     private static final int SOCKET_TYPE = 0140000;
 
@@ -98,6 +99,13 @@ final class SocketFile {
 
     ServerSocketChannel channel() {
         return channel;
+    }
+
+    /** Lets all users connect, or only the owner. Does nothing if another file has replaced the socket. */
+    void openToAllUsers(boolean open) throws IOException {
+        if (key(file).equals(key)) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(open ? PUBLIC_FILE : PRIVATE_FILE));
+        }
     }
 
     /** Deletes the file if it is still the one that this object created. Must be called while the channel is open. */

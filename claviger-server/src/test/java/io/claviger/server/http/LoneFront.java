@@ -2,6 +2,8 @@ package io.claviger.server.http;
 
 import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
@@ -29,7 +31,7 @@ final class LoneFront implements AutoCloseable {
                 .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect))
                 .build();
         LdlmSessions ldlm = new LdlmSessions(
-                engine.apply(executor),
+                new Gate(engine.apply(executor), new History()),
                 new MachineLoop(executor),
                 new AtomicLong()::incrementAndGet,
                 new OwnerKeys()::next,

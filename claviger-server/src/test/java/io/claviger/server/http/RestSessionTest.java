@@ -6,6 +6,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.LdlmConfig;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -28,8 +30,8 @@ class RestSessionTest {
     private final MachineLoop loop = new MachineLoop(executor);
 
     /** The engine learns of a session with its first request. These tests send none. */
-    private final LdlmSessions ldlm =
-            new LdlmSessions(unused(), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
+    private final LdlmSessions ldlm = new LdlmSessions(
+            new Gate(unused(), new History()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
 
     private final RestSession session = new RestSession("id", ldlm.newSession("test", "", () -> {}), IDLE, 0);
 
@@ -78,7 +80,11 @@ class RestSessionTest {
         Sequencer sequencer = new VolatileSequencer(executor);
         AtomicLong ids = new AtomicLong();
         LdlmSessions working = new LdlmSessions(
-                sequencer, loop, ids::incrementAndGet, () -> new OwnerKey(1, ids.get()), LdlmConfig.DEFAULT);
+                new Gate(sequencer, new History()),
+                loop,
+                ids::incrementAndGet,
+                () -> new OwnerKey(1, ids.get()),
+                LdlmConfig.DEFAULT);
         RestSessions sessions = new RestSessions(loop, working, Duration.ofMinutes(10));
         List<RestSession> first =
                 Stream.generate(() -> created(sessions)).limit(3).toList();

@@ -11,6 +11,8 @@ import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.LdlmConfig;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -28,7 +30,7 @@ class LdlmSessionTest {
     private final FullMachine machine = new FullMachine();
     private final AtomicLong ids = new AtomicLong();
     private final LdlmSessions sessions = new LdlmSessions(
-            machine,
+            new Gate(machine, new History()),
             new MachineLoop(ImmediateEventExecutor.INSTANCE),
             ids::incrementAndGet,
             () -> new OwnerKey(7, ids.incrementAndGet()),
@@ -116,7 +118,7 @@ class LdlmSessionTest {
         // A stall of the test must not count as an unknown outcome, which would end the session.
         LdlmConfig keeping = LdlmConfig.DEFAULT.withKeepOnDisconnect(true);
         LdlmSession session = new LdlmSessions(
-                        slow,
+                        new Gate(slow, new History()),
                         new MachineLoop(ImmediateEventExecutor.INSTANCE),
                         ids::incrementAndGet,
                         () -> new OwnerKey(7, ids.incrementAndGet()),

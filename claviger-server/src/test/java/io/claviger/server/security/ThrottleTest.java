@@ -2,6 +2,7 @@ package io.claviger.server.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.server.access.Caller;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import java.net.InetSocketAddress;
@@ -17,7 +18,7 @@ class ThrottleTest {
 
     private long nowNanos = Long.MAX_VALUE - 5;
     private final Throttle throttle = new Throttle(() -> nowNanos);
-    private final PasswordCheck check = new PasswordCheck(Password.of("right"), () -> nowNanos);
+    private final PasswordCheck check = new PasswordCheck(Password.of("right"), null, () -> nowNanos);
 
     private static SocketAddress address(String digits) {
         return new InetSocketAddress(digits, 1);
@@ -101,15 +102,17 @@ class ThrottleTest {
 
     @Test
     void rightAndWrongWaitAlike_soTheDelayTellsNothing() {
-        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.RIGHT, 0));
-        assertThat(check.judge(GUESSER, WRONG)).isEqualTo(new Judgement(Verdict.WRONG, 0));
-        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.RIGHT, 100_000_000));
-        assertThat(check.judge(GUESSER, WRONG)).isEqualTo(new Judgement(Verdict.WRONG, 100_000_000));
+        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.RIGHT, 0, Caller.UNRESTRICTED));
+        assertThat(check.judge(GUESSER, WRONG)).isEqualTo(new Judgement(Verdict.WRONG, 0, null));
+        assertThat(check.judge(GUESSER, RIGHT))
+                .isEqualTo(new Judgement(Verdict.RIGHT, 100_000_000, Caller.UNRESTRICTED));
+        assertThat(check.judge(GUESSER, WRONG)).isEqualTo(new Judgement(Verdict.WRONG, 100_000_000, null));
         // A right password does not reset the delay.
-        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.RIGHT, 200_000_000));
+        assertThat(check.judge(GUESSER, RIGHT))
+                .isEqualTo(new Judgement(Verdict.RIGHT, 200_000_000, Caller.UNRESTRICTED));
         for (int i = 0; i < Throttle.MAX_AT_ONCE; i++) {
             check.judge(GUESSER, WRONG);
         }
-        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.TOO_MANY, 0));
+        assertThat(check.judge(GUESSER, RIGHT)).isEqualTo(new Judgement(Verdict.TOO_MANY, 0, null));
     }
 }

@@ -8,6 +8,8 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -40,7 +42,7 @@ class TextFrontE2eTest {
     private final TextFront front = new TextFront(
             ServerConfig.builder().build(),
             Guard.none(),
-            sequencer,
+            new Gate(sequencer, new History()),
             new SessionIds(),
             () -> {},
             null,

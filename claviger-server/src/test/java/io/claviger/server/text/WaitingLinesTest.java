@@ -6,6 +6,8 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.ForwardingSequencer;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -51,7 +53,7 @@ class WaitingLinesTest {
         TextFront front = new TextFront(
                 ServerConfig.builder().build(),
                 Guard.none(),
-                slow,
+                new Gate(slow, new History()),
                 new SessionIds(),
                 () -> {},
                 null,

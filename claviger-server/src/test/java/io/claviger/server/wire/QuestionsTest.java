@@ -9,6 +9,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.access.Caller;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.history.History;
@@ -24,7 +25,10 @@ class QuestionsTest {
 
     private final LockMachine machine = new LockMachine(1, 42);
     private final Questions questions = new Questions(
-            new ServerStatus("1", "volatile", 0, List.of(), new History(), ClusterControl.NONE), 1, false);
+            new ServerStatus("1", "volatile", 0, List.of(), new History(), ClusterControl.NONE),
+            Caller.UNRESTRICTED,
+            1,
+            false);
 
     private void apply(Command command) {
         machine.apply(machine.lastIndex() + 1, 0, command);

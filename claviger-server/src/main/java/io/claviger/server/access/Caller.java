@@ -1,0 +1,195 @@
+package io.claviger.server.access;
+
+import io.claviger.engine.Event;
+import io.claviger.internal.ClientLabel;
+import io.claviger.internal.DerivedNames;
+import io.claviger.wire.HistoryEvent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client that has proved its identity. Each answer follows the current access file (A3). If the file no longer accepts
+ * the client's credential, the caller has no roles. Thread-safe.
+ *
+ * <p>The roles for a name also cover its {@linkplain DerivedNames derived names}: the locks of a pool's items, and the
+ * records of a pool and of one-time jobs.
+ */
+public final class Caller {
+    /** A client of a server without an access file, or an administrator on the Unix socket. It has no name. */
+    public static final Caller UNRESTRICTED =
+            new Caller(null, rules -> Optional.empty(), "", new Known(null, Identity.administrator("unrestricted")));
+
+    /** The first character of the address of a session that belongs to an identity. */
+    private static final String OWNED = "@";
+
+    /** Stands for the waits of a deadlock that a caller may not see. */
+    private static final Event.Wait HIDDEN = new Event.Wait("", "(hidden)");
+
+    private static final Identity REMOVED =
+            new Identity("removed", Identity.Credentials.NONE, List.of(), Identity.Limits.NONE);
+
+    private final @Nullable AccessFile file;
+    private final Function<AccessRules, Optional<Identity>> credential;
+    private final String name;
+    private final String address;
+    private volatile Known known;
+
+    /** The caller's entry in one version of the file. */
+    private record Known(@Nullable AccessRules rules, Identity identity) {}
+
+    private Caller(
+            @Nullable AccessFile file, Function<AccessRules, Optional<Identity>> credential, String name, Known known) {
+        this.file = file;
+        this.credential = credential;
+        this.name = name;
+        this.address = name.isEmpty() || name.equals(Identity.SHARED) ? "" : OWNED + name;
+        this.known = known;
+    }
+
+    /**
+     * Returns the caller with a credential; empty if the file has no identity for it.
+     *
+     * @param credential finds the identity in a version of the file
+     */
+    public static Optional<Caller> of(AccessFile file, Function<AccessRules, Optional<Identity>> credential) {
+        AccessRules rules = file.rules();
+        return credential
+                .apply(rules)
+                .map(identity -> new Caller(file, credential, identity.name(), new Known(rules, identity)));
+    }
+
+    /** Returns the name of the identity; empty for {@link #UNRESTRICTED}. */
+    public String name() {
+        return name;
+    }
+
+    /** Returns whether the access file applies to this caller, which is false only for {@link #UNRESTRICTED}. */
+    public boolean isNamed() {
+        return file != null;
+    }
+
+    /** Returns whether the file still accepts the credential for the same identity. */
+    @SuppressWarnings("ReferenceEquality") // A file may have an entry with the same name.
+    public boolean isValid() {
+        return identity() != REMOVED;
+    }
+
+    /** Returns the current entry of the file: the same object until the file changes. */
+    @SuppressWarnings("ReferenceEquality") // Each version of the file is one object.
+    public Identity identity() {
+        Known last = known;
+        AccessRules rules = file == null ? null : file.rules();
+        if (rules != null && rules != last.rules) {
+            last = new Known(
+                    rules,
+                    credential
+                            .apply(rules)
+                            .filter(found -> found.name().equals(name))
+                            .orElse(REMOVED));
+            known = last;
+        }
+        return last.identity;
+    }
+
+    // ------------------------------------------------------------------------------------------ roles
+
+    /** Returns whether the caller has a role for a lock. */
+    public boolean may(Role role, String lock) {
+        Identity identity = identity();
+        return identity.may(role, lock)
+                || DerivedNames.ofItemLock(lock)
+                        .filter(item -> identity.may(role, item.name()))
+                        .isPresent();
+    }
+
+    /** Returns whether the caller has a role for a record. */
+    public boolean mayOnRecord(Role role, String key) {
+        return identity().may(role, key) || mayOnOwner(role, key);
+    }
+
+    private boolean mayOnOwner(Role role, String key) {
+        Optional<String> owner = DerivedNames.ownerOfRecord(key);
+        return owner.isPresent() && may(role, owner.get());
+    }
+
+    /** Returns whether the caller has a role on {@code *}. */
+    public boolean mayAll(Role role) {
+        return identity().mayAll(role);
+    }
+
+    // ------------------------------------------------------------------------------------------ what is visible
+
+    /** Returns whether the caller may see a lock, with the labels and actors of its holders and waiters. */
+    public boolean maySeeLock(String lock) {
+        return may(Role.LOCK, lock) || may(Role.READ, lock);
+    }
+
+    /** Returns whether the caller may see a record and its value. */
+    public boolean maySeeRecord(String key) {
+        return mayOnRecord(Role.READ, key) || mayOnOwner(Role.LOCK, key);
+    }
+
+    /** Returns whether the caller may see an event of the history. */
+    public boolean maySee(HistoryEvent event) {
+        return event.lock().isEmpty() ? maySeeServer() : may(Role.READ, event.lock());
+    }
+
+    /** Returns whether the caller may see everything: also sessions, totals, metrics and the nodes of a cluster. */
+    public boolean maySeeServer() {
+        return mayAll(Role.READ);
+    }
+
+    /** Returns the cycle of a deadlock as the caller may see it. One wait stands for each run of hidden ones. */
+    public List<Event.Wait> visible(List<Event.Wait> cycle) {
+        List<Event.Wait> shown = new ArrayList<>();
+        boolean hiding = false;
+        for (Event.Wait wait : cycle) {
+            boolean hidden = !maySeeLock(wait.name());
+            if (!hidden || !hiding) {
+                shown.add(hidden ? HIDDEN : wait);
+            }
+            hiding = hidden;
+        }
+        return shown;
+    }
+
+    // ------------------------------------------------------------------------------------------ sessions
+
+    /** Returns a label with the identity in front, such as {@code billing: export.py on batch1}. */
+    public String label(String label) {
+        return isNamed() ? ClientLabel.SERVER.cut(label.isEmpty() ? name : name + ": " + label) : label;
+    }
+
+    /** Returns the name in front of a {@link #label}. */
+    public static String nameIn(String label) {
+        int colon = label.indexOf(':');
+        return colon < 0 ? label : label.substring(0, colon);
+    }
+
+    /**
+     * Returns the address that marks the sessions of this identity, such as {@code @billing}. It is empty for
+     * {@link #UNRESTRICTED} and for the shared password, whose sessions keep their network addresses.
+     */
+    public String address() {
+        return address;
+    }
+
+    /** Returns whether the address of a session marks an identity. */
+    public static boolean isOfIdentity(String sessionAddress) {
+        return sessionAddress.startsWith(OWNED);
+    }
+
+    /** Returns whether another caller has the same identity, perhaps by another credential. */
+    public boolean isSameAs(Caller other) {
+        return name.equals(other.name);
+    }
+
+    /** Returns the name. */
+    @Override
+    public String toString() {
+        return name;
+    }
+}

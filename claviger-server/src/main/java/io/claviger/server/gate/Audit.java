@@ -1,0 +1,39 @@
+package io.claviger.server.gate;
+
+import io.claviger.server.access.Caller;
+import io.claviger.server.history.History;
+import io.claviger.server.net.LogText;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Records refusals: each one in the log, and at most one a second for each identity in the history. Thread-safe. */
+final class Audit {
+    private static final Logger log = LoggerFactory.getLogger(Audit.class);
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final History history;
+    private final LongSupplier nanoClock;
+    private final Map<String, Long> recordedNanos = new ConcurrentHashMap<>();
+
+    Audit(History history, LongSupplier nanoClock) {
+        this.history = history;
+        this.nanoClock = nanoClock;
+    }
+
+    void refused(Caller caller, String denial) {
+        log.atWarn().addKeyValue("identity", caller.name()).log("Refused: {}", LogText.of(denial));
+        if (isDue(caller.name())) {
+            history.denied(caller.name(), denial);
+        }
+    }
+
+    private boolean isDue(String identity) {
+        long now = nanoClock.getAsLong();
+        Long last = recordedNanos.putIfAbsent(identity, now);
+        return last == null || (now - last >= PAUSE_NANOS && recordedNanos.replace(identity, last, now));
+    }
+}

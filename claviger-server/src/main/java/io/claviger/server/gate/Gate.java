@@ -1,0 +1,264 @@
+package io.claviger.server.gate;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.Holdings;
+import io.claviger.engine.Limits;
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.OwnerKey;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Identity;
+import io.claviger.server.access.Role;
+import io.claviger.server.history.History;
+import io.claviger.server.sequencer.Admission;
+import io.claviger.server.sequencer.Sequencer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the commands of all fronts to the sequencer, if their callers have the roles and are within their limits (S14).
+ * The check comes before the log, so a replay never depends on the access file. Thread-safe; never blocks.
+ *
+ * <p>A front checks a query with {@link #refusal}, and filters a listing with the methods of {@link Caller}.
+ */
+public final class Gate {
+    private final Sequencer sequencer;
+    private final Audit audit;
+    private final Map<String, Quota> quotas = new ConcurrentHashMap<>();
+
+    /** The sessions of named callers that have a client now. */
+    private final Map<Long, Subscriber> subscribers = new ConcurrentHashMap<>();
+
+    private record Subscriber(Caller caller, Consumer<Event.Notice> observer) {}
+
+    /**
+     * Creates the gate of a sequencer.
+     *
+     * @param history records refusals
+     */
+    public Gate(Sequencer sequencer, History history) {
+        this.sequencer = sequencer;
+        this.audit = new Audit(history, System::nanoTime);
+    }
+
+    /** Returns the sequencer, for queries and for its limits. A front must not submit commands to it. */
+    public Sequencer sequencer() {
+        return sequencer;
+    }
+
+    /** Returns the way to the engine for one caller. A connection keeps it, so that a command allocates nothing here. */
+    public Pass passFor(Caller caller) {
+        return new Pass(caller);
+    }
+
+    /** Submits a single command; see {@link Pass#submit}. */
+    public CompletionStage<Event.Reply> submit(Caller caller, Command command) {
+        return passFor(caller).submit(command);
+    }
+
+    /** Writes an entry that changes nothing, for a health check. Completes if the server can confirm a change now. */
+    public CompletionStage<Event.Reply> confirmChange() {
+        return sequencer.submit(new Command.Tick());
+    }
+
+    /**
+     * Checks a request that is no command. A refusal is recorded in the log and the history.
+     *
+     * @return the refusal as a sentence for the client; empty if the caller may go on
+     */
+    public Optional<String> refusal(Caller caller, Need need, String name) {
+        return need.isMet(caller, name)
+                ? Optional.empty()
+                : Optional.of(notAllowed(caller, need, name).denial());
+    }
+
+    /** Records that a caller lacks a role, and returns the refusal. */
+    public Event.Rejected notAllowed(Caller caller, Need need, String name) {
+        return notAllowed(caller, need.denial(caller, name));
+    }
+
+    /** Records that a caller has used the session of another identity, and returns the refusal (A2). */
+    public Event.Rejected foreignSession(Caller caller) {
+        return notAllowed(caller, Permissions.foreignSession(caller));
+    }
+
+    private Event.Rejected notAllowed(Caller caller, String denial) {
+        audit.refused(caller, denial);
+        return Event.Rejected.notAllowed(0, denial);
+    }
+
+    /** Stops the notices of a session. Does not end the session. */
+    public void unsubscribe(long session) {
+        subscribers.remove(session);
+        sequencer.unsubscribe(session);
+    }
+
+    /** Withdraws the waiters that have lost their role. Must be called after each change of the access file (A3). */
+    public void rulesChanged() {
+        // Requests that the previous file allowed may still wait for the disk.
+        confirmChange()
+                .thenCompose(applied -> sequencer.query(machine -> {
+                    machine.holdings().forgetPrefixes();
+                    return List.copyOf(subscribers.keySet());
+                }))
+                .thenAccept(sessions -> dismissWaiters(sessions));
+    }
+
+    private void dismissWaiters(List<Long> sessions) {
+        sequencer
+                .query(machine -> sessions.stream()
+                        .flatMap(session -> forbiddenWaiters(session, machine.holdings()).stream())
+                        .toList())
+                .thenAccept(waiters -> waiters.forEach(this::dismiss));
+    }
+
+    private List<Holdings.Waiter> forbiddenWaiters(long session, Holdings holdings) {
+        Subscriber subscriber = subscribers.get(session);
+        return subscriber == null || subscriber.caller.mayAll(Role.LOCK)
+                ? List.of()
+                : holdings.waiters(session).stream()
+                        .filter(waiter -> !subscriber.caller.may(Role.LOCK, waiter.name()))
+                        .toList();
+    }
+
+    private void dismiss(Holdings.Waiter waiter) {
+        sequencer.submit(waiter.withdrawal()).thenAccept(reply -> {
+            Subscriber subscriber = subscribers.get(reply.session());
+            // If the lock was granted first, the grant stays (A4).
+            if (reply instanceof Event.Withdrawn withdrawn && subscriber != null) {
+                String denial =
+                        notAllowed(subscriber.caller, Need.LOCK, waiter.name()).denial();
+                subscriber.observer.accept(new Event.Dismissed(withdrawn.session(), withdrawn.key(), denial));
+            }
+        });
+    }
+
+    /** Submits the commands of one caller. Thread-safe. */
+    public final class Pass implements Function<Command, CompletionStage<Event.Reply>> {
+        private final Caller caller;
+        private final Admission roles = this::withoutRole;
+
+        private Pass(Caller caller) {
+            this.caller = caller;
+        }
+
+        /** Returns the caller. */
+        public Caller caller() {
+            return caller;
+        }
+
+        /**
+         * Applies a command as {@link Sequencer#submit} does. A refusal is an {@link Event.Rejected} with a
+         * {@code denial}. A new session gets the caller's identity, and a deadlock names only what the caller may see.
+         */
+        public CompletionStage<Event.Reply> submit(Command command) {
+            if (!caller.isNamed()) {
+                return sequencer.submit(command);
+            }
+            Command owned = command instanceof Command.OpenSession open ? owned(open) : command;
+            CompletionStage<Event.Reply> reply = caller.identity().limits().equals(Identity.Limits.NONE)
+                    ? sequencer.submit(owned, roles)
+                    : submitWithinLimits(owned);
+            boolean mayDeadlock = command instanceof Command.Acquire acquire
+                    && !acquire.actor().isEmpty();
+            return mayDeadlock ? reply.thenApply(this::visible) : reply;
+        }
+
+        /** Does the same as {@link #submit}. */
+        @Override
+        public CompletionStage<Event.Reply> apply(Command command) {
+            return submit(command);
+        }
+
+        /** Adds a session of the caller, as {@link Sequencer#subscribe} does. It also gets {@link Event.Dismissed}. */
+        public void subscribe(long session, Consumer<Event.Notice> observer) {
+            sequencer.subscribe(session, observer);
+            if (caller.isNamed()) {
+                subscribers.put(session, new Subscriber(caller, observer));
+            } else {
+                subscribers.remove(session);
+            }
+        }
+
+        /** Withdraws the waiters of a continued session that have lost their role while it had no connection. */
+        public void continued(long session) {
+            if (!caller.mayAll(Role.LOCK)) {
+                dismissWaiters(List.of(session));
+            }
+        }
+
+        /**
+         * Returns whether a key holds a grant of the caller's session or identity, which it may renew and release
+         * without a role (A4). Must be called in a query.
+         */
+        public boolean holds(LockMachine machine, long session, OwnerKey key) {
+            return Permissions.isOwn(caller, session, machine.holdings().sessionOf(key), machine.holdings());
+        }
+
+        private Command owned(Command.OpenSession open) {
+            // An invalid label stays invalid, although the identity's prefix would cut it.
+            boolean valid = open.label().length() <= Limits.MAX_LABEL_LENGTH;
+            return new Command.OpenSession(
+                    open.session(),
+                    open.kind(),
+                    open.ttlNanos(),
+                    open.secret(),
+                    valid ? caller.label(open.label()) : open.label(),
+                    caller.address().isEmpty() ? open.address() : caller.address());
+        }
+
+        private CompletionStage<Event.Reply> submitWithinLimits(Command command) {
+            Quota.Reservation reservation =
+                    quotas.computeIfAbsent(caller.name(), name -> new Quota()).new Reservation();
+            CompletionStage<Event.Reply> reply = sequencer.submit(command, (same, machine) -> {
+                Event.Rejected refusal = withoutRole(command, machine);
+                String denial = refusal == null ? reservation.take(caller, command, machine.holdings()) : null;
+                return denial == null
+                        ? refusal
+                        : recorded(Event.Rejected.atLimit(sessionOf(command), denial), command, machine);
+            });
+            // The front sees the reply only afterwards, so its next command does not count this one twice.
+            return reply.whenComplete((event, failure) -> reservation.end());
+        }
+
+        private Event.@Nullable Rejected withoutRole(Command command, LockMachine machine) {
+            String denial = Permissions.denial(caller, command, machine.holdings());
+            return denial == null
+                    ? null
+                    : recorded(Event.Rejected.notAllowed(sessionOf(command), denial), command, machine);
+        }
+
+        /** A retry of a command that has taken effect gets its reply, and is no refusal. */
+        private Event.Rejected recorded(Event.Rejected refusal, Command command, LockMachine machine) {
+            if (machine.replyTo(machine.asRetry(command)).isEmpty()) {
+                audit.refused(caller, refusal.denial());
+            }
+            return refusal;
+        }
+
+        /**
+         * Hides the names of a deadlock that the caller may not see. A front with numbered commands calls this for each
+         * reply, because any command gets the kept reply of its number.
+         */
+        public Event.Reply visible(Event.Reply reply) {
+            return reply instanceof Event.Deadlock deadlock
+                    ? new Event.Deadlock(deadlock.session(), deadlock.key(), caller.visible(deadlock.cycle()))
+                    : reply;
+        }
+    }
+
+    private static long sessionOf(Command command) {
+        if (command instanceof Command.OpenSession open) {
+            return open.session();
+        }
+        return command instanceof Command.AttachSession attach
+                ? attach.session()
+                : command.origin().session();
+    }
+}

@@ -1,0 +1,77 @@
+package io.claviger.server.gate;
+
+import io.claviger.internal.DerivedNames;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Role;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+
+/** Something that a request does, with the role that it needs and the words of its refusal. */
+public enum Need {
+    /** Acquires a lock, or uses the key of another identity's grant. */
+    LOCK("lock", Role.LOCK),
+    /** Reads the holders and waiters of a lock. */
+    SEE_LOCK("see", Role.READ),
+    /** Reads the events of a lock. */
+    READ_HISTORY("read the history of", Role.READ),
+    /** Revokes the grants of a lock. */
+    UNLOCK("unlock", Role.ADMIN),
+    /** Reads a record. */
+    READ_RECORD("read", Role.READ),
+    /** Puts or deletes a record. */
+    WRITE_RECORD("write", Role.WRITE),
+    /** Reads sessions, totals, metrics or nodes. In the place of a name, it takes words such as "list the sessions". */
+    SEE_SERVER("", Role.READ),
+    /** Changes the cluster, or stops the server. In the place of a name, it takes words such as "stop the server". */
+    CHANGE_SERVER("", Role.ADMIN);
+
+    /** How many characters of a name a refusal repeats. */
+    private static final int MAX_SHOWN = 200;
+
+    private final String verb;
+    private final Role role;
+
+    Need(String verb, Role role) {
+        this.verb = verb;
+        this.role = role;
+    }
+
+    /** Returns whether a caller may do this. Unlike {@link Gate#refusal}, it records nothing. */
+    public boolean isMet(Caller caller, String name) {
+        return switch (this) {
+            case LOCK, READ_HISTORY, UNLOCK -> caller.may(role, name);
+            case SEE_LOCK -> caller.maySeeLock(name);
+            case READ_RECORD -> caller.maySeeRecord(name);
+            case WRITE_RECORD -> caller.mayOnRecord(role, name);
+            case SEE_SERVER, CHANGE_SERVER -> caller.mayAll(role);
+        };
+    }
+
+    /** Returns the refusal. It depends only on the request, never on the state (A1). */
+    String denial(Caller caller, String name) {
+        if (verb.isEmpty()) {
+            return sentence(caller, name, role.word() + " for '*'");
+        }
+        Optional<String> owner = switch (this) {
+            case READ_RECORD, WRITE_RECORD -> DerivedNames.ownerOfRecord(name);
+            default -> DerivedNames.ofItemLock(name).map(DerivedNames.Parts::name);
+        };
+        boolean lockIsEnough = this == SEE_LOCK || (this == READ_RECORD && owner.isPresent());
+        return sentence(
+                caller,
+                verb + " " + quoted(name),
+                (lockIsEnough ? "lock or " : "")
+                        + role.word()
+                        + owner.map(pool -> " for " + quoted(pool)).orElse(""));
+    }
+
+    static String sentence(Caller caller, String action, String role) {
+        return caller.name() + " may not " + action + ". Add the role " + role + " to the access file";
+    }
+
+    /** Encoding replaces half a surrogate pair, which no protocol could send. */
+    private static String quoted(String name) {
+        String shown = name.length() <= MAX_SHOWN ? name : name.substring(0, MAX_SHOWN) + "...";
+        return "'" + new String(shown.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8) + "'";
+    }
+}

@@ -1,0 +1,134 @@
+package io.claviger.server.gate;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Holdings;
+import io.claviger.engine.OwnerKey;
+import io.claviger.once.Once;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Identity;
+import io.claviger.server.access.Role;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one identity within its limits (A5). The engine knows what the identity has. This class adds the commands that
+ * were accepted and still wait for the disk. Thread-safe.
+ */
+final class Quota {
+    /** The longest record of a job that has ended: its result, which encoding may triple, and its other fields. */
+    private static final long MAX_REPORT_BYTES = 3L * Once.MAX_RESULT_BYTES + 16 * 1024;
+
+    private long sessions;
+    private long claims;
+    private long recordBytes;
+
+    /** The grants whose release waits for the disk. A request that follows a release may take its place. */
+    private final Set<OwnerKey> released = new HashSet<>();
+
+    private @Nullable Identity entry;
+    private @Nullable WritableRecords writable;
+
+    /** The part of the limits that one command takes, from its admission until its reply. */
+    final class Reservation {
+        private int session;
+        private int claim;
+        private long bytes;
+        private @Nullable OwnerKey release;
+
+        /** Reserves what a command needs. Returns the refusal as a sentence; null if the command is within the limits. */
+        @Nullable
+        String take(Caller caller, Command command, Holdings holdings) {
+            synchronized (Quota.this) {
+                Identity identity = caller.identity();
+                Identity.Limits limits = identity.limits();
+                if (command instanceof Command.OpenSession) {
+                    if (sessionsOf(caller, holdings) >= limits.sessions()) {
+                        return denial(caller, "sessions", limits.sessions(), "Close a client");
+                    }
+                    session = 1;
+                } else if (command instanceof Command.Acquire || command instanceof Command.Adopt) {
+                    if (isAtClaimLimit(caller, command, holdings, limits.claims())) {
+                        return denial(caller, "claims", limits.claims(), "Release a lock or stop waiting for one");
+                    }
+                    claim = 1;
+                } else if (command instanceof Command.PutRecord put) {
+                    long more = Holdings.recordBytes(put) - holdings.recordBytes(put.key());
+                    if (more > 0 && !isReport(put, holdings) && !hasRoom(identity, more, holdings)) {
+                        return denial(caller, "record-bytes", limits.recordBytes(), "Delete a record");
+                    }
+                    bytes = Math.max(0, more);
+                } else if (command instanceof Command.Release end
+                        && Permissions.isOwn(caller, end.origin().session(), holdings.sessionOf(end.key()), holdings)
+                        && holdings.endsWithRelease(end.key())
+                        && released.add(end.key())) {
+                    release = end.key();
+                }
+                count(1);
+                return null;
+            }
+        }
+
+        /** Ends the reservation, because the engine knows the result now. */
+        void end() {
+            synchronized (Quota.this) {
+                count(-1);
+                if (release != null) {
+                    released.remove(release);
+                }
+            }
+        }
+
+        private void count(int times) {
+            sessions += (long) times * session;
+            claims += (long) times * claim;
+            recordBytes += times * bytes;
+        }
+    }
+
+    private long sessionsOf(Caller caller, Holdings holdings) {
+        return sessions
+                + (caller.address().isEmpty()
+                        ? holdings.sessions(Quota::isShared)
+                        : holdings.sessions(caller.address()));
+    }
+
+    private static boolean isShared(String address) {
+        return !Caller.isOfIdentity(address);
+    }
+
+    /** A grant without a session counts for each identity that may lock its name. Otherwise hand-offs would escape. */
+    private boolean isAtClaimLimit(Caller caller, Command command, Holdings holdings, long limit) {
+        long inSessions =
+                caller.address().isEmpty() ? holdings.claims(Quota::isShared) : holdings.claims(caller.address());
+        // An adoption only moves a grant that is counted already.
+        long used = inSessions + claims - released.size() - (command instanceof Command.Adopt ? 1 : 0);
+        return used + holdings.grantsWithoutSession() >= limit
+                && used + holdings.grantsWithoutSession(name -> caller.may(Role.LOCK, name)) >= limit;
+    }
+
+    /** A job that has begun may always record its end. Otherwise it would run again. */
+    private static boolean isReport(Command.PutRecord put, Holdings holdings) {
+        return Permissions.isUnderItsOwner(put.key(), put.guard())
+                && holdings.recordBytes(put.key()) > 0
+                && put.value().length() <= MAX_REPORT_BYTES;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Each version of an entry is one object.
+    private boolean hasRoom(Identity identity, long more, Holdings holdings) {
+        long limit = identity.limits().recordBytes();
+        if (limit == Identity.Limits.UNLIMITED) {
+            return true;
+        }
+        if (writable == null || entry != identity) {
+            entry = identity;
+            writable = WritableRecords.of(identity);
+        }
+        return writable.bytes(holdings) + recordBytes + more <= limit;
+    }
+
+    private static String denial(Caller caller, String field, long limit, String remedy) {
+        return caller.name() + " has reached its limit (" + field + ": " + limit + "). " + remedy
+                + ", or raise the limit in the access file";
+    }
+}

@@ -1,0 +1,56 @@
+package io.claviger.server.gate;
+
+import io.claviger.engine.Holdings;
+import io.claviger.internal.DerivedNames;
+import io.claviger.server.access.Identity;
+import io.claviger.server.access.Permission;
+import io.claviger.server.access.Role;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The records that an identity may write, including those of its jobs and pools. No record matches twice.
+ *
+ * @param prefixes the starts of keys
+ * @param keys whole keys
+ */
+record WritableRecords(List<String> prefixes, List<String> keys) {
+
+    static WritableRecords of(Identity identity) {
+        Set<String> prefixes = new TreeSet<>();
+        Set<String> keys = new TreeSet<>();
+        for (Permission permission : identity.permissions()) {
+            String pattern = permission.pattern();
+            boolean isPrefix = pattern.endsWith("*");
+            String name = isPrefix ? pattern.substring(0, pattern.length() - 1) : pattern;
+            if (permission.gives(Role.WRITE)) {
+                (isPrefix ? prefixes : keys).add(name);
+            }
+            if (permission.gives(Role.WRITE) || permission.gives(Role.LOCK)) {
+                prefixes.add(isPrefix ? DerivedNames.ONCE_PREFIX + name : DerivedNames.onceRecord(name, ""));
+                (isPrefix ? prefixes : keys).add(DerivedNames.poolRecord(name));
+            }
+        }
+        // In sorted order, a prefix comes before the longer ones that it covers.
+        List<String> shortest = new ArrayList<>();
+        for (String prefix : prefixes) {
+            if (!covers(shortest, prefix)) {
+                shortest.add(prefix);
+            }
+        }
+        return new WritableRecords(
+                shortest, keys.stream().filter(key -> !covers(shortest, key)).toList());
+    }
+
+    private static boolean covers(Collection<String> prefixes, String key) {
+        return prefixes.stream().anyMatch(key::startsWith);
+    }
+
+    long bytes(Holdings holdings) {
+        return prefixes.stream().mapToLong(holdings::recordBytesUnder).sum()
+                + keys.stream().mapToLong(holdings::recordBytes).sum();
+    }
+}

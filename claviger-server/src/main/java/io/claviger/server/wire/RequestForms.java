@@ -1,0 +1,48 @@
+package io.claviger.server.wire;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.CorruptDataException;
+import io.claviger.engine.Limits;
+import io.claviger.wire.ClientFrame;
+import io.claviger.wire.Request;
+import io.claviger.wire.Request.Apply;
+
+/** Checks that the protocol allows a request on a connection. Each method throws a {@link CorruptDataException} if not. */
+final class RequestForms {
+    private RequestForms() {}
+
+    /** Returns the only request of a connection's first frame. */
+    static Request.Opening opening(ClientFrame first) {
+        if (first.requests().size() != 1 || !(first.requests().get(0) instanceof Request.Opening opening)) {
+            throw new CorruptDataException("the first frame must open a session, continue one, or administer");
+        }
+        if (opening instanceof Request.Attach attach && attach.attachment() < 2) {
+            throw new CorruptDataException("the first connection of a session must have the connection epoch 1");
+        }
+        return opening;
+    }
+
+    /**
+     * Checks a request of a later frame.
+     *
+     * @param administers whether the connection is for administration
+     * @param session the session of the connection; 0 = none
+     */
+    static void check(Request request, boolean administers, long session) {
+        if (!administers && session == 0) {
+            throw new CorruptDataException("a request before the session was open");
+        }
+        boolean allowed = request instanceof Apply apply
+                ? administers == apply.command() instanceof Command.AdminCommand
+                : administers == request instanceof Request.AdminQuestion;
+        if (!allowed || request instanceof Request.Opening) {
+            throw new CorruptDataException(request.getClass().getSimpleName() + " is not allowed on this connection");
+        }
+        boolean numbered = !(request instanceof Request.Verify || request instanceof Request.ReportExit)
+                && !(request instanceof Apply apply && apply.command() instanceof Command.RenewSession);
+        long sequence = request.sequence();
+        if (numbered ? sequence < 1 || sequence >= Limits.MAX_NUMBER : sequence != 0) {
+            throw new CorruptDataException("the sequence number " + sequence + " is not allowed for this request");
+        }
+    }
+}
