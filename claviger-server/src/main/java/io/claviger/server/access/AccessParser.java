@@ -12,21 +12,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
 
 /** Translates the YAML of an access file into identities, and refuses everything else. Reads one file. */
 final class AccessParser {
     private static final Pattern HASH = Pattern.compile(AccessRules.HASH_PREFIX + "[0-9a-f]{64}");
     private static final String EMPTY_PASSWORD = AccessRules.hash("");
-
-    /** Has no leading zero, which older versions of YAML take for an octal number. */
-    private static final Pattern AMOUNT = Pattern.compile("([1-9][0-9]{0,17}) ?([A-Za-z]*)");
-
-    private static final Map<String, Long> COUNT = Map.of("", 1L);
-    private static final Map<String, Long> BYTES =
-            Map.of("", 1L, "B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30);
 
     private final AccessYaml yaml;
     private final boolean clientCa;
@@ -70,7 +63,7 @@ final class AccessParser {
                 case "users" -> users = names(field, "user");
                 case "limits" -> limits = limits(field);
                 case "allow" -> permissions = permissions(field);
-                default -> throw unknown(field, "field", fields);
+                default -> throw yaml.bad(field.line(), "unknown field " + StrayCharacters.quoted(field.key()) + ". The fields are " + fields);
             }
         }
         return new Identity(name, new Credentials(passwords, certificates, users), permissions, limits);
@@ -108,26 +101,11 @@ final class AccessParser {
     private List<String> names(Entry field, String kind) throws BadSecurityFileException {
         List<String> names = new ArrayList<>();
         for (Item item : yaml.items(field, "expected a list of names, as in " + field.key() + ": [a, b]")) {
-            String name = at(item.line(), () -> checkCredential(kind, item.text()));
+            String name = at(item.line(), () -> Credentials.checkName(kind, item.text()));
             requireNew(kind, kind.equals("user") ? name : AccessRules.certificateKey(name), field, item);
             names.add(name);
         }
         return names;
-    }
-
-    /** Returns the name of a {@code certificate} or a {@code user}, if it can match a client as it is written. */
-    static String checkCredential(String kind, String name) {
-        String subject = "the " + kind + " " + StrayCharacters.quoted(name);
-        StrayCharacters.describe(name).ifPresent(stray -> {
-            throw new IllegalArgumentException(subject + " " + stray + ". Write only the name");
-        });
-        if (name.isEmpty() || name.chars().anyMatch(c -> c == '*' || c == ',' || Character.isISOControl(c))) {
-            throw new IllegalArgumentException(subject + " is not one exact name. List each name, as in [a, b]");
-        }
-        if (name.matches("(?i)(CN=|DNS:|URI:).*")) {
-            throw new IllegalArgumentException(subject + " begins with its type. Write only the name");
-        }
-        return name;
     }
 
     private void requireNew(String kind, String value, Entry field, Item item) throws BadSecurityFileException {
@@ -163,36 +141,14 @@ final class AccessParser {
     }
 
     private Limits limits(Entry field) throws BadSecurityFileException {
-        long sessions = Limits.UNLIMITED;
-        long claims = Limits.UNLIMITED;
-        long recordBytes = Limits.UNLIMITED;
-        String number = "a whole number from 1, such as 200";
-        for (Entry limit : yaml.entries(yaml.value(field), "limit", "expected limits, as in {sessions: 200}")) {
-            switch (limit.key()) {
-                case "sessions" -> sessions = amount(limit, COUNT, number);
-                case "claims" -> claims = amount(limit, COUNT, number);
-                case "record-bytes" ->
-                    recordBytes = amount(limit, BYTES, "a size in B, KiB, MiB or GiB, such as 16MiB");
-                default -> throw unknown(limit, "limit", "sessions, claims and record-bytes");
-            }
+        String expected = "expected limits, as in {sessions: 200}";
+        Limits limits = Limits.NONE;
+        for (Entry limit : yaml.entries(yaml.value(field), "limit", expected)) {
+            Limits before = limits;
+            String amount = limit.value() instanceof ScalarNode scalar ? scalar.getValue() : "";
+            limits = at(limit.line(), () -> before.with(limit.key(), amount));
         }
-        return new Limits(sessions, claims, recordBytes);
-    }
-
-    private long amount(Entry limit, Map<String, Long> units, String form) throws BadSecurityFileException {
-        String expected = limit.key() + " must be " + form + ". For no limit, remove it";
-        Matcher amount = AMOUNT.matcher(StrayCharacters.trim(yaml.scalar(yaml.value(limit), expected)));
-        Long unit = amount.matches() ? units.get(amount.group(2)) : null;
-        if (unit == null || Long.parseLong(amount.group(1)) > Long.MAX_VALUE / unit) {
-            throw yaml.bad(limit.line(), expected);
-        }
-        return Long.parseLong(amount.group(1)) * unit;
-    }
-
-    private BadSecurityFileException unknown(Entry entry, String kind, String known) {
-        return yaml.bad(
-                entry.line(),
-                "unknown " + kind + " " + StrayCharacters.quoted(entry.key()) + ". The " + kind + "s are " + known);
+        return limits;
     }
 
     /** Returns a value, and adds the line to the error if it is invalid. */

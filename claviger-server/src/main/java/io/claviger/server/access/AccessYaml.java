@@ -164,7 +164,7 @@ final class AccessYaml {
         return items;
     }
 
-    String scalar(Node node, String expected) throws BadSecurityFileException {
+    private String scalar(Node node, String expected) throws BadSecurityFileException {
         if (untagged(node) instanceof ScalarNode scalar && !isAbsent(node)) {
             return scalar.getValue();
         }

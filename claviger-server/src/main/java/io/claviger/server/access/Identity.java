@@ -2,11 +2,13 @@ package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -43,6 +45,27 @@ public final class Identity {
             certificates = List.copyOf(certificates);
             users = List.copyOf(users);
         }
+
+    /**
+     * Returns a name if it can match a client as it is written.
+     *
+     * @param kind {@code certificate} or {@code user}
+     * @throws IllegalArgumentException otherwise
+     */
+    public static String checkName(String kind, String name) {
+        String subject = "the " + kind + " " + StrayCharacters.quoted(name);
+        StrayCharacters.describe(name).ifPresent(stray -> {
+            throw new IllegalArgumentException(subject + " " + stray + ". Write only the name");
+        });
+        if (name.isEmpty() || name.chars().anyMatch(c -> c == '*' || c == ',' || Character.isISOControl(c))) {
+            throw new IllegalArgumentException(subject + " is not one exact name. List each name, as in [a, b]");
+        }
+        if (name.matches("(?i)(CN=|DNS:|URI:).*")) {
+            throw new IllegalArgumentException(subject + " begins with its type. Write only the name");
+        }
+        return name;
+    }
+
     }
 
     /** The most that an identity may have at once. Each limit is at least 1, or {@link #UNLIMITED}. */
@@ -52,6 +75,58 @@ public final class Identity {
 
         /** No limits. */
         public static final Limits NONE = new Limits(UNLIMITED, UNLIMITED, UNLIMITED);
+
+        /** Has no leading zero, which older versions of YAML take for an octal number. */
+        private static final Pattern AMOUNT = Pattern.compile("([1-9][0-9]{0,17}) ?([A-Za-z]*)");
+
+        private static final String RECORD_BYTES = "record-bytes";
+        private static final List<String> NAMES = List.of("sessions", "claims", RECORD_BYTES);
+
+        /** Each unit is 1,024 times the one before it. */
+        private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB");
+
+        /**
+         * Returns these limits with one of them set.
+         *
+         * @param name the limit as the file writes it
+         * @throws IllegalArgumentException if the name is unknown, or the text is not a valid amount
+         */
+        public Limits with(String name, String text) {
+            if (!NAMES.contains(name)) {
+                throw new IllegalArgumentException("unknown limit " + StrayCharacters.quoted(name)
+                        + ". The limits are sessions, claims and record-bytes");
+            }
+            boolean isSize = name.equals(RECORD_BYTES);
+            Matcher amount = AMOUNT.matcher(StrayCharacters.trim(text));
+            int unit = !amount.matches() ? -1 : amount.group(2).isEmpty() ? 0 : isSize ? UNITS.indexOf(amount.group(2)) : -1;
+            if (unit < 0 || Long.parseLong(amount.group(1)) > UNLIMITED >> (10 * unit)) {
+                throw new IllegalArgumentException(name + " must be "
+                        + (isSize ? "a size in B, KiB, MiB or GiB, such as 16MiB" : "a whole number from 1, such as 200")
+                        + ". For no limit, leave it out");
+            }
+            long value = Long.parseLong(amount.group(1)) << (10 * unit);
+            return new Limits(
+                    name.equals("sessions") ? value : sessions,
+                    name.equals("claims") ? value : claims,
+                    isSize ? value : recordBytes);
+        }
+
+        /** Returns the limits that are set, by their names in the file. */
+        public Map<String, Long> byName() {
+            List<Long> values = List.of(sessions, claims, recordBytes);
+            Map<String, Long> set = new LinkedHashMap<>();
+            for (int i = 0; i < NAMES.size(); i++) {
+                set.put(NAMES.get(i), values.get(i));
+            }
+            set.values().removeIf(value -> value == UNLIMITED);
+            return set;
+        }
+
+        /** Returns the value of a limit as the file writes it, such as {@code 16MiB}. */
+        public static String text(String name, long value) {
+            int unit = name.equals(RECORD_BYTES) ? Math.min(Long.numberOfTrailingZeros(value) / 10, UNITS.size() - 1) : 0;
+            return (value >> (10 * unit)) + (unit == 0 ? "" : UNITS.get(unit));
+        }
     }
 
     /** @throws IllegalArgumentException if the name is invalid */

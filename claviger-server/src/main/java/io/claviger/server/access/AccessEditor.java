@@ -1,0 +1,329 @@
+package io.claviger.server.access;
+
+import com.google.gson.JsonPrimitive;
+import io.claviger.server.access.AccessYaml.Entry;
+import io.claviger.server.access.Identity.Credentials;
+import io.claviger.server.access.Identity.Limits;
+import io.claviger.tls.BadSecurityFileException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+
+/**
+ * Changes the content of an access file, and keeps its comments, layout, line ends and encoding. After each change it
+ * reads the new content, and refuses the change unless that means exactly what was asked for. Not thread-safe.
+ */
+public final class AccessEditor {
+    /** Matches text that all versions of YAML read as a text without quotes. */
+    private static final Pattern PLAIN =
+            Pattern.compile("(?i)(?!(y|n|yes|no|on|off|true|false|null)$)([a-z][\\w.-]*(:\\w+)?|\\d+[KMG]iB)");
+
+    private static final int MAX_BYTES = 1024 * 1024;
+
+    private final Path file;
+    private final AccessYaml yaml;
+    private final Charset charset;
+    private final String mark;
+    private String text;
+    private List<Identity> identities = List.of();
+
+    /**
+     * Starts with the content of a file, which may be empty.
+     *
+     * @throws BadSecurityFileException if the content is invalid
+     */
+    public AccessEditor(Path file, byte[] content) throws BadSecurityFileException {
+        int first = content.length == 0 ? 0 : content[0] & 0xFF;
+        this.file = file;
+        this.yaml = new AccessYaml(file);
+        this.text = yaml.text(content);
+        this.charset = first == 0xFF
+                ? StandardCharsets.UTF_16LE
+                : first == 0xFE ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_8;
+        this.mark = first == 0xFF || first == 0xFE || first == 0xEF ? "\uFEFF" : "";
+        if (yaml.root(text).isPresent()) {
+            this.identities = AccessRules.parse(file, content, true).identities();
+        }
+    }
+
+    /** Returns the content with all changes so far. */
+    public byte[] content() {
+        return (mark + text).getBytes(charset);
+    }
+
+    /** Returns an identity with all changes so far. */
+    public Optional<Identity> identity(String name) {
+        return identities.stream().filter(each -> each.name().equals(name)).findAny();
+    }
+
+    /**
+     * Adds an identity. If it exists, adds the credentials and roles that it lacks, and sets the limits that are given.
+     *
+     * @return whether the content has changed
+     */
+    public boolean add(Identity more) throws BadSecurityFileException {
+        String before = text;
+        String name = more.name();
+        Optional<Identity> known = identity(name);
+        if (known.isEmpty()) {
+            addIdentity(more);
+            return true;
+        }
+        Credentials has = known.get().credentials();
+        addCredentials(name, "passwords", more.credentials().passwords(), has.passwords());
+        addCredentials(name, "certificates", more.credentials().certificates(), has.certificates());
+        addCredentials(name, "users", more.credentials().users(), has.users());
+        for (Map.Entry<String, Long> limit : more.limits().byName().entrySet()) {
+            setLimit(name, limit.getKey(), limit.getValue());
+        }
+        for (Permission permission : more.permissions()) {
+            addRoles(known.get(), permission);
+        }
+        return !text.equals(before);
+    }
+
+    /** Removes an identity, which must exist. */
+    public void remove(String name) throws BadSecurityFileException {
+        change(name, without(List.of(name)), facts -> facts.removeIf(fact -> fact.get(0).equals(name)));
+    }
+
+    /** Removes a pattern, which the identity must have. */
+    public void removePattern(String name, String pattern) throws BadSecurityFileException {
+        List<String> path = List.of(name, "allow", pattern);
+        change(name, without(path), facts -> facts.removeIf(fact -> startsWith(fact, path)));
+    }
+
+    /** Removes all passwords of an identity but the last one. */
+    public void removeOldPasswords(String name) throws BadSecurityFileException {
+        List<String> all = identity(name).orElseThrow().credentials().passwords();
+        for (String old : all.subList(0, Math.max(0, all.size() - 1))) {
+            SequenceNode list = (SequenceNode) node(List.of(name, "passwords")).orElseThrow();
+            change(name, edits().removeFirstItem(list), facts -> facts.remove(List.of(name, "passwords", old)));
+        }
+    }
+
+    private void addIdentity(Identity identity) throws BadSecurityFileException {
+        Optional<Node> root = yaml.root(text);
+        List<String> lines = new ArrayList<>(List.of(word(identity.name()) + ":"));
+        fields(identity, AccessEditor::word).forEach(field -> lines.add(YamlEdits.INDENT + field));
+        if (!identity.permissions().isEmpty()) {
+            lines.add(YamlEdits.INDENT + "allow:");
+            patterns(identity, AccessEditor::word).forEach(entry -> lines.add(YamlEdits.INDENT.repeat(2) + entry));
+        }
+        // Braces around all identities usually mean that the file is JSON.
+        List<String> json = fields(identity, AccessEditor::quoted);
+        json.add("\"allow\": " + braces(patterns(identity, AccessEditor::quoted)));
+        String flow = quoted(identity.name()) + ": " + braces(json);
+        change(
+                identity.name(),
+                root.isEmpty() ? edits().append(lines) : edits().addEntry((MappingNode) root.get(), lines, flow),
+                facts -> facts.addAll(facts(List.of(identity))));
+    }
+
+    private static List<String> fields(Identity identity, Function<String, String> written) {
+        List<String> fields = new ArrayList<>();
+        credentials(identity).forEach(field -> {
+            if (!field.getValue().isEmpty()) {
+                fields.add(written.apply(field.getKey()) + ": " + list(field.getValue(), written));
+            }
+        });
+        List<String> limits = identity.limits().byName().entrySet().stream()
+                .map(limit -> written.apply(limit.getKey()) + ": " + amount(limit.getKey(), limit.getValue(), written))
+                .toList();
+        if (!limits.isEmpty()) {
+            fields.add(written.apply("limits") + ": " + braces(limits));
+        }
+        return fields;
+    }
+
+    private static List<String> patterns(Identity identity, Function<String, String> written) {
+        return identity.permissions().stream()
+                .map(permission -> quoted(permission.pattern()) + ": " + list(words(permission.roles()), written))
+                .toList();
+    }
+
+    private void addCredentials(String name, String field, List<String> wanted, List<String> present)
+            throws BadSecurityFileException {
+        for (String credential : wanted) {
+            if (!present.contains(credential)) {
+                change(
+                        name,
+                        withItem(List.of(name, field), credential),
+                        facts -> facts.add(List.of(name, field, credential)));
+            }
+        }
+    }
+
+    private void addRoles(Identity known, Permission permission) throws BadSecurityFileException {
+        Set<Role> missing = EnumSet.copyOf(permission.roles());
+        known.permissions().stream()
+                .filter(other -> other.pattern().equals(permission.pattern()))
+                .forEach(other -> missing.removeAll(other.roles()));
+        String name = known.name();
+        for (String role : words(missing)) {
+            change(
+                    name,
+                    withItem(List.of(name, "allow", permission.pattern()), role),
+                    facts -> facts.add(List.of(name, "allow", permission.pattern(), role)));
+        }
+    }
+
+    private void setLimit(String name, String limit, long value) throws BadSecurityFileException {
+        List<String> path = List.of(name, "limits", limit);
+        String amount = amount(limit, value, style());
+        Optional<Node> present = node(path);
+        change(name, present.isPresent() ? edits().set(present.get(), amount) : withEntry(path, amount), facts -> {
+            facts.removeIf(fact -> startsWith(fact, path));
+            facts.add(List.of(name, "limits", limit, String.valueOf(value)));
+        });
+    }
+
+    /** Returns the text with one more item in the list at a path. */
+    private String withItem(List<String> path, String item) throws BadSecurityFileException {
+        Optional<Node> list = node(path);
+        String written = style().apply(item);
+        return list.isPresent() ? edits().addItem(list.get(), written) : withEntry(path, "[" + written + "]");
+    }
+
+    /** Returns the text with a new entry at a path. Creates the mapping around it, if that is missing. */
+    private String withEntry(List<String> path, String value) throws BadSecurityFileException {
+        List<String> parent = path.subList(0, path.size() - 1);
+        String entry = style().apply(path.get(parent.size())) + ": " + value;
+        Optional<Node> mapping = node(parent);
+        return mapping.isPresent()
+                ? edits().addEntry((MappingNode) mapping.get(), List.of(entry), entry)
+                : withEntry(parent, braces(List.of(entry)));
+    }
+
+    private String without(List<String> path) throws BadSecurityFileException {
+        Node mapping = node(path.subList(0, path.size() - 1)).orElseThrow();
+        Entry entry = entry(mapping, path.get(path.size() - 1)).orElseThrow();
+        return edits().removeEntry((MappingNode) mapping, entry.keyNode(), entry.value());
+    }
+
+    private Optional<Node> node(List<String> path) throws BadSecurityFileException {
+        Optional<Node> node = yaml.root(text);
+        for (String key : path) {
+            node = node.isEmpty() ? node : entry(node.get(), key).map(Entry::value);
+        }
+        return node;
+    }
+
+    private Optional<Entry> entry(Node mapping, String key) throws BadSecurityFileException {
+        return yaml.entries(mapping, "key", "expected a mapping").stream()
+                .filter(entry -> entry.key().equals(key))
+                .findAny();
+    }
+
+    /**
+     * Takes the new text if it has the expected meaning.
+     *
+     * @param effect turns the {@link #facts} of the present text into those of the new one
+     */
+    private void change(String name, String changed, Consumer<List<List<String>>> effect)
+            throws BadSecurityFileException {
+        List<List<String>> expected = facts(identities);
+        effect.accept(expected);
+        byte[] content = (mark + changed).getBytes(charset);
+        if (content.length > MAX_BYTES) {
+            throw yaml.bad(0, "would be longer than 1 MiB. Remove identities or patterns");
+        }
+        try {
+            yaml.root(changed);
+        } catch (BadSecurityFileException broken) {
+            throw unusualForm(name);
+        }
+        List<Identity> result = AccessRules.parse(file, content, true).identities();
+        if (!Set.copyOf(facts(result)).equals(Set.copyOf(expected))) {
+            throw unusualForm(name);
+        }
+        text = changed;
+        identities = result;
+    }
+
+    private BadSecurityFileException unusualForm(String name) {
+        return yaml.bad(
+                0,
+                "the change of " + name + " would also change other parts, for example because of an anchor or an"
+                        + " alias. Edit the file by hand");
+    }
+
+    /** Returns the meaning of a file as paths, such as {@code [billing, allow, billing/*, lock]}. */
+    private static List<List<String>> facts(List<Identity> identities) {
+        List<List<String>> facts = new ArrayList<>();
+        for (Identity identity : identities) {
+            String name = identity.name();
+            facts.add(List.of(name));
+            credentials(identity)
+                    .forEach(field ->
+                            field.getValue().forEach(value -> facts.add(List.of(name, field.getKey(), value))));
+            identity.limits()
+                    .byName()
+                    .forEach((limit, value) -> facts.add(List.of(name, "limits", limit, String.valueOf(value))));
+            for (Permission permission : identity.permissions()) {
+                words(permission.roles()).forEach(role -> facts.add(List.of(name, "allow", permission.pattern(), role)));
+            }
+        }
+        return facts;
+    }
+
+    private static List<Map.Entry<String, List<String>>> credentials(Identity identity) {
+        return List.of(
+                Map.entry("passwords", identity.credentials().passwords()),
+                Map.entry("certificates", identity.credentials().certificates()),
+                Map.entry("users", identity.credentials().users()));
+    }
+
+    private static boolean startsWith(List<String> fact, List<String> path) {
+        return fact.size() >= path.size() && fact.subList(0, path.size()).equals(path);
+    }
+
+    private YamlEdits edits() {
+        return new YamlEdits(text);
+    }
+
+    /** Returns how this file writes a text. */
+    private Function<String, String> style() throws BadSecurityFileException {
+        boolean json = yaml.root(text).orElseThrow() instanceof MappingNode root && root.getFlowStyle() == FlowStyle.FLOW;
+        return json ? AccessEditor::quoted : AccessEditor::word;
+    }
+
+    private static String amount(String limit, long value, Function<String, String> written) {
+        String amount = Limits.text(limit, value);
+        return amount.matches("\\d+") ? amount : written.apply(amount);
+    }
+
+    private static List<String> words(Set<Role> roles) {
+        return roles.stream().map(Role::word).toList();
+    }
+
+    private static String list(List<String> items, Function<String, String> written) {
+        return items.stream().map(written).collect(Collectors.joining(", ", "[", "]"));
+    }
+
+    private static String braces(List<String> entries) {
+        return "{" + String.join(", ", entries) + "}";
+    }
+
+    private static String word(String text) {
+        return PLAIN.matcher(text).matches() ? text : quoted(text);
+    }
+
+    private static String quoted(String text) {
+        return new JsonPrimitive(text).toString();
+    }
+}
