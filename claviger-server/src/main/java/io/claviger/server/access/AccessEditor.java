@@ -32,8 +32,6 @@ public final class AccessEditor {
     private static final Pattern PLAIN =
             Pattern.compile("(?i)(?!(y|n|yes|no|on|off|true|false|null)$)([a-z][\\w.-]*(:\\w+)?|\\d+[KMG]iB)");
 
-    private static final int MAX_BYTES = 1024 * 1024;
-
     private final Path file;
     private final AccessYaml yaml;
     private final Charset charset;
@@ -50,6 +48,9 @@ public final class AccessEditor {
         int first = content.length == 0 ? 0 : content[0] & 0xFF;
         this.file = file;
         this.yaml = new AccessYaml(file);
+        if (content.length > AccessRules.MAX_BYTES) {
+            throw yaml.bad(0, "is longer than 1 MiB");
+        }
         this.text = yaml.text(content);
         this.charset = first == 0xFF
                 ? StandardCharsets.UTF_16LE
@@ -88,7 +89,9 @@ public final class AccessEditor {
         addCredentials(name, "certificates", more.credentials().certificates(), has.certificates());
         addCredentials(name, "users", more.credentials().users(), has.users());
         for (Map.Entry<String, Long> limit : more.limits().byName().entrySet()) {
-            setLimit(name, limit.getKey(), limit.getValue());
+            if (!limit.getValue().equals(known.get().limits().byName().get(limit.getKey()))) {
+                setLimit(name, limit.getKey(), limit.getValue());
+            }
         }
         for (Permission permission : more.permissions()) {
             addRoles(known.get(), permission);
@@ -239,7 +242,7 @@ public final class AccessEditor {
         List<List<String>> expected = facts(identities);
         effect.accept(expected);
         byte[] content = (mark + changed).getBytes(charset);
-        if (content.length > MAX_BYTES) {
+        if (content.length > AccessRules.MAX_BYTES) {
             throw yaml.bad(0, "would be longer than 1 MiB. Remove identities or patterns");
         }
         try {

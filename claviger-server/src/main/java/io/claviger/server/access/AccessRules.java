@@ -15,6 +15,9 @@ import java.util.Optional;
 
 /** The content of an access file. Immutable. Each lookup takes constant time. */
 public final class AccessRules {
+    /** The longest file. */
+    public static final int MAX_BYTES = 1024 * 1024;
+
     /** The most identities in a file. */
     public static final int MAX_IDENTITIES = 1_000;
 

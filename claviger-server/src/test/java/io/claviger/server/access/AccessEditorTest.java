@@ -1,0 +1,124 @@
+package io.claviger.server.access;
+
+import static io.claviger.server.access.AccessRulesTest.CLEAN;
+import static io.claviger.server.access.AccessRulesTest.FILE;
+import static io.claviger.server.access.AccessRulesTest.HASH;
+import static io.claviger.server.access.AccessRulesTest.meaning;
+import static io.claviger.server.access.AccessRulesTest.parse;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonObject;
+import com.google.gson.Strictness;
+import io.claviger.tls.BadSecurityFileException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class AccessEditorTest {
+    private static final String SECOND = AccessRules.hash("second");
+    private static final String CI = "ci:\n  allow:\n    \"ci/*\": [lock]\n";
+
+    private static AccessEditor editor(String text) throws BadSecurityFileException {
+        return new AccessEditor(FILE, text.getBytes(UTF_8));
+    }
+
+    private static Identity identity(String text) throws BadSecurityFileException {
+        return parse(text).identities().get(0);
+    }
+
+    private static String text(AccessEditor editor) {
+        return new String(editor.content(), UTF_8);
+    }
+
+    static Stream<String> forms() {
+        return AccessRulesTest.forms().stream().filter(form -> !form.contains("*see"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("forms")
+    void eachChangeWorksInEachForm(String form) throws Exception {
+        AccessEditor editor = editor(form);
+        editor.add(identity(CI));
+        editor.add(identity("billing: {passwords: " + SECOND + ", users: 'no', limits: {sessions: 5, claims: 6},"
+                + " allow: {config/mode: lock, 'a \"b\" #c': read}}"));
+        editor.add(identity("ci: {certificates: 'spiffe://ci', limits: {record-bytes: 1KiB}}"));
+        editor.removeOldPasswords("billing");
+        editor.removePattern("billing", "billing/*");
+        editor.remove("other");
+        assertThat(meaning(parse(text(editor)))).isEqualTo(meaning(parse("""
+                billing:
+                  passwords: SECOND
+                  certificates: billing.example.org
+                  users: [billing, no]
+                  limits: {sessions: 5, claims: 6, record-bytes: 16MiB}
+                  allow: {config/mode: [lock, read], 'a "b" #c': read}
+                ci: {certificates: 'spiffe://ci', limits: {record-bytes: 1KiB}, allow: {ci/*: lock}}
+                """.replace("SECOND", SECOND))));
+        if (form.startsWith("{")) {
+            JsonObject json = new GsonBuilder().setStrictness(Strictness.STRICT).create().fromJson(text(editor), JsonObject.class);
+            assertThat(json.keySet()).containsExactly("billing", "ci");
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("forms")
+    void addingAndRemovingAnIdentityRestoresTheText(String form) throws Exception {
+        AccessEditor editor = editor(form);
+        editor.add(identity(CI));
+        editor.remove("ci");
+        assertThat(text(editor).stripTrailing()).isEqualTo(form.stripTrailing());
+    }
+
+    @Test
+    void commentsLineEndsAndTheEncodingStay() throws Exception {
+        String before = "\uFEFF# teams\r\na: # ours\r\n  users: [a]\r\n  # inside\r\n\r\n# about b\r\nb: {}\r\n";
+        AccessEditor editor = new AccessEditor(FILE, before.getBytes(UTF_16LE));
+        editor.add(identity(CI));
+        editor.remove("a");
+        assertThat(new String(editor.content(), UTF_16LE))
+                .isEqualTo("\uFEFF# teams\r\n\r\n# about b\r\nb: {}\r\n" + CI.replace("\n", "\r\n"));
+    }
+
+    @Test
+    void withoutItsLastIdentityTheFileIsStillValid() throws Exception {
+        AccessEditor editor = editor("# teams");
+        editor.add(identity(CI));
+        editor.removePattern("ci", "ci/*");
+        editor.remove("ci");
+        assertThat(text(editor)).isEqualTo("# teams\n{}\n");
+        editor.add(identity(CI));
+        assertThat(text(editor)).isEqualTo("# teams\n" + CI);
+    }
+
+    @Test
+    void aChangeThatWouldReachAnotherIdentityIsRefused() throws Exception {
+        String before = "a:\n  allow: &both {x: [lock]}\nb:\n  allow: *both\n";
+        AccessEditor editor = editor(before);
+        assertThatThrownBy(() -> editor.add(identity("b: {allow: {y: admin}}"))).hasMessageContaining("by hand");
+        assertThatThrownBy(() -> editor.removePattern("a", "x")).hasMessageContaining("by hand");
+        assertThatThrownBy(() -> editor.remove("a")).hasMessageContaining("by hand");
+        assertThat(text(editor)).isEqualTo(before);
+        editor.add(identity(CI));
+        editor.remove("b");
+        assertThat(text(editor)).isEqualTo("a:\n  allow: &both {x: [lock]}\n" + CI);
+    }
+
+    @Test
+    void aChangeThatMakesTheFileInvalidIsRefused() throws Exception {
+        assertThatThrownBy(() -> editor(CLEAN).add(identity("ci: {passwords: " + HASH + "}")))
+                .hasMessageContaining("also in line 2");
+        String full = CLEAN + "#".repeat(AccessRules.MAX_BYTES - CLEAN.length());
+        assertThatThrownBy(() -> editor(full).add(identity(CI))).hasMessageContaining("would be longer than 1 MiB");
+    }
+
+    @Test
+    void addingWhatIsThereChangesNothing() throws Exception {
+        String text = CLEAN.replace("16MiB", "16777216");
+        assertThat(editor(text).add(identity(CLEAN))).isFalse();
+    }
+}

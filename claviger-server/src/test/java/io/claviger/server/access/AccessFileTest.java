@@ -1,0 +1,81 @@
+package io.claviger.server.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AccessFileTest {
+    private final List<String> changes = new ArrayList<>();
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // JUnit sets this field.
+    private Path folder;
+
+    private AccessFile open(Path file) throws Exception {
+        AccessFile access = AccessFile.open(file, false);
+        access.addListener(rules -> changes.add(rules.identities().toString()));
+        return access;
+    }
+
+    private static void settle(AccessFile access) {
+        for (int i = 0; i < 4; i++) {
+            access.look();
+        }
+    }
+
+    @Test
+    void aFileIsNotUsedWhileItIsBeingWritten() throws Exception {
+        Path file = Files.writeString(folder.resolve("access.yaml"), "a: {}\n");
+        AccessFile access = open(file);
+        Files.writeString(file, "b: {}\n");
+        access.look();
+        Files.writeString(file, "b: {}\nc: {}\n");
+        settle(access);
+        assertThat(changes).containsExactly("[b, c]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "# only a comment", "b: {allow: {x: [lo", "b: {certificates: b}", "missing"})
+    void anUnusableFileKeepsThePreviousRules(String text) throws Exception {
+        Path file = Files.writeString(folder.resolve("access.yaml"), "a: {}\n");
+        AccessFile access = open(file);
+        AccessRules before = access.rules();
+        Files.writeString(file, text);
+        if (text.equals("missing")) {
+            Files.delete(file);
+        }
+        settle(access);
+        assertThat(access.rules()).isSameAs(before);
+        Files.writeString(file, "{}");
+        settle(access);
+        assertThat(changes).containsExactly("[]");
+    }
+
+    @Test
+    void followsTheLinksOfAKubernetesVolume() throws Exception {
+        for (String version : List.of("a", "b")) {
+            Files.writeString(Files.createDirectory(folder.resolve(version)).resolve("access.yaml"), version + ": {}");
+        }
+        Files.createSymbolicLink(folder.resolve("..data"), Path.of("a"));
+        AccessFile access = open(Files.createSymbolicLink(folder.resolve("access.yaml"), Path.of("..data/access.yaml")));
+        Path next = Files.createSymbolicLink(folder.resolve("..data_tmp"), Path.of("b"));
+        Files.move(next, folder.resolve("..data"), StandardCopyOption.ATOMIC_MOVE);
+        settle(access);
+        assertThat(changes).containsExactly("[b]");
+    }
+
+    @Test
+    void aFileOverOneMebibyteIsRefused() throws Exception {
+        Path file = Files.writeString(folder.resolve("access.yaml"), "a: {}\n" + "#".repeat(AccessRules.MAX_BYTES));
+        assertThatThrownBy(() -> open(file)).hasMessageContaining("is longer than 1 MiB");
+    }
+}
