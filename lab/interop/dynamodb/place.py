@@ -8,6 +8,7 @@ import tempfile
 import urllib.request
 
 import boto3
+from botocore.config import Config
 
 from cases import TIMEOUT, Skip, free_port, wait_until
 from driver import Driver
@@ -16,6 +17,9 @@ from programs import Program
 
 LYNK_TABLE = 'interop-lynk'
 DYNALOCK_TABLE = 'interop-dynalock'
+
+START_TIMEOUT = 180
+"""Seconds that an emulator may take to start."""
 
 AWS = {
     'AWS_REGION': 'eu-west-1', 'AWS_DEFAULT_REGION': 'eu-west-1', 'AWS_ACCESS_KEY_ID': 'interop',
@@ -53,7 +57,7 @@ class Emulator:
 
     def _script(self, *words):
         return subprocess.run([ROOT + '/lab/dynamodb', *words], env=dict(os.environ, **self.env), check=False,
-                              capture_output=True, text=True, timeout=180)
+                              capture_output=True, text=True, timeout=START_TIMEOUT)
 
     def item(self, table, **key):
         """An item as it is in the table, or None."""
@@ -106,7 +110,10 @@ class Shared:
                 assert server.process.poll() is None, server.stderr
                 with contextlib.suppress(OSError):
                     return urllib.request.urlopen(endpoint + '/moto-api/data.json', timeout=TIMEOUT).read()
-            wait_until(answers, 'the moto server to answer')
+            wait_until(answers, 'the moto server to answer', START_TIMEOUT)
+            # The first question about tags makes moto load some sixty services, which must not count as a case's time.
+            patient = Config(read_timeout=START_TIMEOUT)
+            boto3.session.Session().client('resourcegroupstaggingapi', endpoint_url=endpoint, config=patient).get_resources()
             self.moto_endpoint = endpoint
         return self.moto_endpoint
 
