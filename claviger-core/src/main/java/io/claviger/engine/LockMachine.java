@@ -230,6 +230,17 @@ public final class LockMachine {
         return claim != null && claim.holds() && !claim.isRevoked() && claim.session.id == session;
     }
 
+    /** Returns the grant or the waiter of a key; empty if there is none. */
+    public Optional<KeyedClaim> claim(OwnerKey key) {
+        return Optional.ofNullable(state.claims.find(key)).map(new Queries(state)::keyed);
+    }
+
+    /** Returns whether a session is live, and was opened with this secret. */
+    public boolean hasSession(long session, OwnerKey secret) {
+        SessionState live = state.sessions.find(session);
+        return live != null && live.secret.equals(secret);
+    }
+
     /** Returns the name of which a key holds permits; empty if it holds none. */
     public Optional<String> nameHeldBy(OwnerKey key) {
         Claim claim = state.claims.find(key);

@@ -159,6 +159,10 @@ final class Queries {
                 lock.waiters());
     }
 
+    KeyedClaim keyed(Claim claim) {
+        return new KeyedClaim(claim.lock.name, claim.leaseNanos, view(claim));
+    }
+
     private ClaimView view(Claim claim) {
         long deadline = claim.deadlineNanos();
         return new ClaimView(

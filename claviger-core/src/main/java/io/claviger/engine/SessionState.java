@@ -66,6 +66,11 @@ final class SessionState extends Timed {
         return ttlNanos == 0 ? Long.MAX_VALUE : renewedNanos + ttlNanos;
     }
 
+    /** Returns whether the session was opened with a secret of {@link AuxiliarySessions}. */
+    boolean isAuxiliary() {
+        return AuxiliarySessions.isMarked(id, secret);
+    }
+
     ReplyWindow window() {
         if (replies == null) {
             replies = new ReplyWindow();

@@ -304,7 +304,9 @@ final class Step {
         for (Timed timed : due) {
             if (timed instanceof SessionState session) {
                 cause = EndedGrant.Cause.SESSION_EXPIRED;
-                state.observer.sessionExpired(session.label, session.claimCount);
+                if (!session.isAuxiliary()) {
+                    state.observer.sessionExpired(session.label, session.claimCount);
+                }
                 end(session);
                 notices.add(new Event.SessionEnded(session.id, EndReason.EXPIRED));
                 expired++;
@@ -536,7 +538,7 @@ final class Step {
     }
 
     private void observeEnd(Claim claim) {
-        if (claim.holds() && claim.hasSession()) {
+        if (claim.holds() && claim.hasSession() && (claim.isRevoked() || !claim.session.isAuxiliary())) {
             state.observer.ended(new EndedGrant(
                     claim.lock.name,
                     claim.key(),

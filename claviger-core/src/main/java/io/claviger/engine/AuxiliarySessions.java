@@ -1,0 +1,24 @@
+package io.claviger.engine;
+
+/**
+ * Marks the sessions that a server opens for its own purposes, and under whose grants no client works. It is normal that
+ * they expire. So the {@link EngineObserver} learns neither of that, nor of the end of their grants, except by a revocation.
+ *
+ * <p>The mark is a part of the secret. So snapshots keep it, and no result of a command depends on it. A client cannot
+ * set it, because servers store only the hashes of clients' secrets.
+ */
+public final class AuxiliarySessions {
+    /** "auxiliar" in ASCII. */
+    private static final long MARK = 0x617578696c696172L;
+
+    private AuxiliarySessions() {}
+
+    /** Returns a secret that marks a session. The caller chooses its other 64 bits. */
+    public static OwnerKey secret(long session, long bits) {
+        return new OwnerKey(session ^ MARK, bits);
+    }
+
+    static boolean isMarked(long session, OwnerKey secret) {
+        return secret.high() == (session ^ MARK);
+    }
+}
