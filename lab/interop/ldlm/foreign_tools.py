@@ -19,6 +19,14 @@ STRESS_SECONDS = 30
 
 SCHEMATHESIS = 'schemathesis==4.32.5'
 
+OWN_API = '^/api/v1/(requests/|record$)'
+
+# A valid call can find a lock taken, a request gone or a condition failed. 400 is for rules between two fields.
+OWN_SETTINGS = '''
+[checks.positive_data_acceptance]
+expected-statuses = ["2xx", "400", "404", "409", "410", "412", "422", "423", "429"]
+'''
+
 
 def each_server(title):
     def register(function):
@@ -78,21 +86,37 @@ def look_for_mistakes(kind, place, in_session):
     """Runs schemathesis with few examples of each operation, always the same ones; it fails if it finds something."""
     server, folder = place.new_server(kind), place.folder()
     assert description(server)['paths'], 'no paths in /openapi.json'
-    options = []
+    options = ['--exclude-path-regex', OWN_API, '--max-examples', '40']
     if in_session:
         with open(folder + '/schemathesis.toml', 'w', encoding='ascii') as settings:
             settings.write(session_settings(server))
         # That would be the end of it. Without a session it is tested.
-        options = ['--exclude-method', 'DELETE']
+        options += ['--exclude-method', 'DELETE']
+    return run_schemathesis(place, server, folder, options)
+
+
+def check_locks_and_records(place):
+    """Runs schemathesis on the API for locks and records."""
+    server, folder = place.new_server('serve'), place.folder()
+    with open(folder + '/schemathesis.toml', 'w', encoding='ascii') as settings:
+        settings.write(OWN_SETTINGS)
+    options = ['--include-path-regex', OWN_API, '--max-examples', '25']
+    return run_schemathesis(place, server, folder, options)
+
+
+def run_schemathesis(place, server, folder, options):
     tool = subprocess.run(
         [schemathesis(place.work), 'run', 'http://127.0.0.1:%d/openapi.json' % server.http, '--checks', 'all',
-         '--max-examples', '40', '--generation-deterministic', '--phases', 'examples,coverage,fuzzing', '--no-color',
+         '--generation-deterministic', '--phases', 'examples,coverage,fuzzing', '--no-color',
          *options], capture_output=True, text=True, timeout=420, check=False, cwd=folder)
     if tool.returncode != 0:
         raise AssertionError(tool.stdout[-8000:] + tool.stderr[-2000:])
     equal(server.program.process.poll(), None)
     return re.search(r'\d+ generated.*', tool.stdout).group(0)
 
+
+if 'serve' in SERVERS:
+    CASES.append(('schemathesis on the API for locks and records', check_locks_and_records))
 
 for server_kind in [kind for kind in SERVERS if kind != 'original']:
     CASES.append(('schemathesis at %s, in a session' % server_kind,

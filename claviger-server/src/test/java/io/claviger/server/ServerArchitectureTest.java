@@ -25,7 +25,7 @@ class ServerArchitectureTest {
     private static final List<String> ROWS = List.of(
             "text wire grpc http",
             "cluster",
-            "admin ldlm",
+            "admin ldlm requests",
             "gate",
             "history durable",
             "metrics",

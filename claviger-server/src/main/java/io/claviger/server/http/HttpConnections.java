@@ -1,5 +1,6 @@
 package io.claviger.server.http;
 
+import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;
 import io.claviger.server.security.Refusals;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  * <li>Each connection needs a place in the server's connection limit. Without one, it is open for a short time, in
  *     which {@link RequestFilter} names the limit.
+ * <li>Long headers count in the {@link Backlog} until the connection ends, because the parser keeps its buffers.
  * <li>A request must arrive within a time limit. Jetty itself limits only the pause between two bytes.
  * <li>The number of headers is limited. Jetty itself limits only their length.
  * <li>The header {@code Upgrade} is ignored. If a proxy removes the header {@code Connection} that belongs to it, Jetty
@@ -34,8 +36,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class HttpConnections extends HttpConnectionFactory {
     private static final String PLACE = "claviger.place";
+    private static final int USUAL_HEADERS = 10;
+
+    /** The approximate memory of a header, however short it is. */
+    private static final int HEADER_BYTES = 150;
 
     private final Places places;
+    private final Backlog backlog;
     private final Duration arrival;
 
     /**
@@ -44,9 +51,10 @@ final class HttpConnections extends HttpConnectionFactory {
      * @param arrival the time from the first byte of a request to its last, and from a new connection to its first
      *     request
      */
-    HttpConnections(HttpConfiguration http, Places places, Duration arrival) {
+    HttpConnections(HttpConfiguration http, Places places, Backlog backlog, Duration arrival) {
         super(http);
         this.places = places;
+        this.backlog = backlog;
         this.arrival = arrival;
     }
 
@@ -62,11 +70,38 @@ final class HttpConnections extends HttpConnectionFactory {
 
     private final class LimitedConnection extends HttpConnection {
         private Scheduler.@Nullable Task limit;
+        private Backlog.@Nullable Part longHeaders;
+        private volatile long longHeaderBytes;
         private volatile @Nullable Place place;
         private volatile Scheduler.@Nullable Task refusal;
 
         LimitedConnection(HttpConfiguration http, Connector connector, EndPoint endPoint) {
             super(http, connector, endPoint);
+        }
+
+        @Override
+        public void onFillable() {
+            super.onFillable();
+            countHeaders(0);
+        }
+
+        /** Counts the longest headers so far: three bytes for each, and a share for each header. */
+        private void countHeaders(int number) {
+            long bytes = 3L * Math.max(0, getParser().getHeaderLength() - HttpLimits.USUAL_HEADER_BYTES)
+                    + (long) HEADER_BYTES * Math.max(0, number - USUAL_HEADERS);
+            if (bytes > longHeaderBytes) {
+                setLongHeaders(bytes);
+            }
+        }
+
+        private synchronized void setLongHeaders(long bytes) {
+            EndPoint client = getEndPoint();
+            if (longHeaders == null) {
+                longHeaders = backlog.of(
+                        client.getRemoteSocketAddress(), () -> getExecutor().execute(client::close));
+            }
+            longHeaderBytes = bytes;
+            longHeaders.set(client.isOpen() ? bytes : 0);
         }
 
         @Override
@@ -89,6 +124,7 @@ final class HttpConnections extends HttpConnectionFactory {
         @Override
         public void onClose(Throwable cause) {
             arrived();
+            setLongHeaders(0);
             if (place != null) {
                 place.leave();
             }
@@ -148,6 +184,7 @@ final class HttpConnections extends HttpConnectionFactory {
                                 HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE_431,
                                 "more than " + HttpLimits.MAX_HEADERS + " headers");
                     }
+                    countHeaders(headers);
                 }
 
                 @Override

@@ -5,6 +5,8 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.Console;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.net.Front;
+import io.claviger.server.requests.LockRequests;
+import io.claviger.server.requests.RecordRequests;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.javalin.Javalin;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves LDLM's REST API, and the console with its API, with Javalin on Jetty. Thread-safe. */
+/** Serves the API for locks and records, LDLM's REST API, and the console with its API, with Javalin on Jetty. Thread-safe. */
 public final class HttpFront implements Front {
     private static final Logger log = LoggerFactory.getLogger(HttpFront.class);
 
@@ -42,6 +44,8 @@ public final class HttpFront implements Front {
     private final Optional<Console> console;
     private final LdlmSessions ldlm;
     private final RestSessions sessions;
+    private final MachineLoop loop;
+    private final LockRequests requests;
     private final CompletableFuture<Web> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
 
@@ -61,8 +65,9 @@ public final class HttpFront implements Front {
         this.guard = guard;
         this.console = console;
         this.ldlm = ldlm;
-        this.sessions = new RestSessions(
-                new MachineLoop(machineLoop), ldlm, config.ldlm().restSessionIdle());
+        this.loop = new MachineLoop(machineLoop);
+        this.requests = new LockRequests(ldlm.sequencer(), loop);
+        this.sessions = new RestSessions(loop, ldlm, config.ldlm().restSessionIdle());
     }
 
     /**
@@ -137,6 +142,11 @@ public final class HttpFront implements Front {
                 config.ldlm().restSessionIdle(), config.security().encrypts());
         new RestApi(sessions, cookie, guard.backlog(), console.isPresent()).register(javalin.routes);
         console.ifPresent(data -> new AdminApi(data, guard.backlog()).register(javalin.routes));
+        if (console.isPresent()) {
+            Calls calls = new Calls(guard.backlog());
+            new LockApi(requests, calls).register(javalin.routes);
+            new RecordApi(new RecordRequests(ldlm.sequencer(), loop), calls).register(javalin.routes);
+        }
     }
 
     private ServerConnector connector(Server server) {
@@ -147,7 +157,7 @@ public final class HttpFront implements Front {
         http.setRequestHeaderSize(HttpLimits.MAX_HEADER_BYTES);
         // Otherwise each connection keeps a large table of the headers that it has seen.
         http.setHeaderCacheSize(0);
-        HttpConnections connections = new HttpConnections(http, guard.places(), HttpLimits.ARRIVAL);
+        HttpConnections connections = new HttpConnections(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL);
         ServerConnector connector = guard.relayed()
                 .<ServerConnector>map(clients -> new RelayedConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));
@@ -189,6 +199,7 @@ public final class HttpFront implements Front {
         if (address == null) {
             return;
         }
+        requests.close();
         try {
             web.join().connector().close();
             web.join().requests().shutdown().get(HttpLimits.CLOSE.toMillis(), TimeUnit.MILLISECONDS);

@@ -19,8 +19,14 @@ final class HttpLimits {
     /** The limit of the headers and trailers of a request. Each takes about 150 bytes, however short it is. */
     static final int MAX_HEADERS = 100;
 
-    /** The approximate memory of a connection with the longest headers. */
-    static final int CONNECTION_BYTES = 48 * 1024;
+    /** The approximate memory of a connection with usual headers, between two requests. */
+    static final int CONNECTION_BYTES = 3 * 1024;
+
+    /** The length up to which the request line with the headers is usual. */
+    static final int USUAL_HEADER_BYTES = 512;
+
+    /** The approximate memory of a request that has not arrived whole, with its buffer. */
+    static final int UNFINISHED_BYTES = 12 * 1024;
 
     /** The limit of REST sessions. When it is reached, a new session replaces a session without locks. */
     static final int MAX_SESSIONS = 10_000;

@@ -5,15 +5,10 @@ import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import java.io.IOException;
 import java.io.StringReader;
-import java.math.BigDecimal;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,18 +17,6 @@ import org.jspecify.annotations.Nullable;
  * quotes. Unknown fields are ignored. Protobuf's own {@code JsonFormat} is not used, because it accepts duplicates.
  */
 final class JsonBody {
-    /** The format of a number. {@code BigDecimal} would also accept {@code +1} and the digits of other alphabets. */
-    private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
-
-    /**
-     * The longest text that is parsed as a number, because the time to parse digits grows with the square of their
-     * number.
-     */
-    private static final int MAX_NUMBER_LENGTH = 64;
-
-    /** The position of an error in gson's messages. The rest of such a message is about gson and not for the client. */
-    private static final Pattern PLACE = Pattern.compile("at line \\d+ column \\d+");
-
     private final Set<Field> known;
     private final Map<Field, String> texts = new EnumMap<>(Field.class);
     private final Map<Field, Integer> numbers = new EnumMap<>(Field.class);
@@ -50,15 +33,14 @@ final class JsonBody {
      */
     static JsonBody read(byte[] utf8, Set<Field> known) throws BadBodyException {
         JsonBody body = new JsonBody(known);
-        String text = decode(utf8);
+        String text = JsonSyntax.decode(utf8).orElseThrow(() -> new BadBodyException("the body is not UTF-8"));
         if (!text.isBlank()) {
             JsonReader reader = new JsonReader(new StringReader(text));
             reader.setStrictness(Strictness.STRICT);
             try {
                 body.readAll(reader);
             } catch (IOException | IllegalStateException broken) {
-                Matcher place = PLACE.matcher(String.valueOf(broken.getMessage()));
-                throw new BadBodyException("the body is not valid JSON" + (place.find() ? " " + place.group() : ""));
+                throw new BadBodyException(JsonSyntax.describe(broken));
             }
         }
         return body;
@@ -73,17 +55,6 @@ final class JsonBody {
     @Nullable
     Integer number(Field field) {
         return numbers.get(field);
-    }
-
-    private static String decode(byte[] utf8) throws BadBodyException {
-        try {
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(utf8))
-                    .toString();
-        } catch (CharacterCodingException notUtf8) {
-            throw new BadBodyException("the body is not UTF-8");
-        }
     }
 
     private void readAll(JsonReader reader) throws IOException, BadBodyException {
@@ -130,14 +101,13 @@ final class JsonBody {
     }
 
     private static int int32(Field field, String spelled) throws BadBodyException {
-        if (spelled.length() <= MAX_NUMBER_LENGTH && NUMBER.matcher(spelled).matches()) {
-            try {
-                return new BigDecimal(spelled).intValueExact();
-            } catch (ArithmeticException | NumberFormatException outOfRange) {
-                // The error is thrown below.
-            }
+        try {
+            return JsonSyntax.number(spelled)
+                    .orElseThrow(ArithmeticException::new)
+                    .intValueExact();
+        } catch (ArithmeticException outOfRange) {
+            throw new BadBodyException(field + " must be a whole number from -2147483648 to 2147483647");
         }
-        throw new BadBodyException(field + " must be a whole number from -2147483648 to 2147483647");
     }
 
     /** Rejects text with half a surrogate pair, which an escape sequence can contain. */

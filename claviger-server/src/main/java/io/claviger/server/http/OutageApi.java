@@ -25,6 +25,8 @@ record OutageApi(Supplier<String> reason, Optional<Console> console) {
         String path = context.path();
         if (console.isEmpty() || !AdminApi.has(path)) {
             Answer.status(503, GRPC_UNAVAILABLE, reason.get()).refuse(context);
+        } else if (Calls.has(path)) {
+            Problem.NO_LEADER.answer(reason.get()).refuse(context);
         } else if (AdminApi.isProtected(path)) {
             JsonObject body = new JsonObject();
             body.addProperty("error", reason.get());

@@ -2,6 +2,7 @@ package io.claviger.server.http;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
@@ -18,6 +19,11 @@ final class PlainErrors implements Request.Handler {
         int status = response.getStatus();
         int code = status < 500 ? INVALID_ARGUMENT : UNAVAILABLE;
         Answer answer = Answer.status(status, code, HttpStatus.getMessage(status));
+        if (status == HttpStatus.BAD_REQUEST_400 || status == HttpStatus.SERVICE_UNAVAILABLE_503) {
+            Problem problem = status < 500 ? Problem.MALFORMED_REQUEST : Problem.UNAVAILABLE;
+            String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
+            answer = problem.or(answer, path, HttpStatus.getMessage(status));
+        }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, answer.contentType());
         response.write(true, ByteBuffer.wrap(answer.body().getBytes(StandardCharsets.UTF_8)), callback);
         return true;

@@ -4,6 +4,7 @@ import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.Refusals;
 import io.claviger.server.security.RelayedClients;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -31,6 +32,8 @@ final class RequestFilter {
     private static final Logger log = LoggerFactory.getLogger(RequestFilter.class);
 
     private static final String BASIC = "Basic ";
+    private static final String CROSS_SITE = "the call may come from a page of another site. Send no header Origin,"
+            + " and use the host name localhost or set a password";
 
     private final Optional<PasswordCheck> password;
     private final CrossSite crossSite;
@@ -49,10 +52,13 @@ final class RequestFilter {
     }
 
     void register(RoutesConfig routes) {
+        routes.before(Calls::forbidCaching);
         routes.before(this::checkPlace);
         routes.before(context -> crossSite
                 .refusal(context.req(), connection(context).getLocalSocketAddress(), isAdminPath(context))
-                .ifPresent(answer -> answer.refuse(context)));
+                .ifPresent(answer -> Problem.CROSS_SITE
+                        .or(answer, context.path(), CROSS_SITE)
+                        .refuse(context)));
         password.ifPresent(check -> routes.before(context -> {
             if (!console || !AdminApi.isPublic(context.path())) {
                 checkPassword(context, check);
@@ -65,7 +71,9 @@ final class RequestFilter {
         if (HttpConnections.placeOf(connection(context)) == null) {
             context.header("Connection", "close");
             if (!console || !AdminApi.isProbeOfService(context.path())) {
-                Answer.TOO_MANY_CONNECTIONS.refuse(context);
+                Problem.OVERLOADED
+                        .or(Answer.TOO_MANY_CONNECTIONS, context.path(), Refusals.MESSAGE)
+                        .refuse(context);
             }
         }
     }
@@ -117,7 +125,9 @@ final class RequestFilter {
 
     private void refuse(Context context, Verdict verdict) {
         if (verdict == Verdict.TOO_MANY) {
-            Answer.TOO_MANY_ATTEMPTS.refuse(context);
+            Problem.TOO_MANY_ATTEMPTS
+                    .or(Answer.TOO_MANY_ATTEMPTS, context.path(), "too many wrong passwords. Try again later")
+                    .refuse(context);
         } else {
             log.warn("Wrong password from {}", ip(context));
             refuseUnauthorized(context);
@@ -128,7 +138,10 @@ final class RequestFilter {
         if (isAdminPath(context)) {
             // The console has its own form for the password. The header WWW-Authenticate would make the browser show
             // another.
-            Answer.error(401, "the password is missing or wrong").refuse(context);
+            String message = "the password is missing or wrong";
+            Problem.UNAUTHORIZED
+                    .or(Answer.error(401, message), context.path(), message)
+                    .refuse(context);
             return;
         }
         context.status(401).header("WWW-Authenticate", "Basic realm=\"Restricted\"");

@@ -14,7 +14,6 @@ import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HttpResponseException;
 import io.javalin.http.MethodNotAllowedResponse;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -24,14 +23,11 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.eclipse.jetty.ee10.servlet.ServletApiRequest;
-import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.util.BufferUtil;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,14 +43,19 @@ final class RestApi {
 
     private final RestSessions sessions;
     private final SessionCookie cookie;
-    private final Backlog backlog;
+    private final Bodies bodies;
     private final boolean console;
 
     /** @param console whether the paths of {@link AdminApi} exist, which need no session */
     RestApi(RestSessions sessions, SessionCookie cookie, Backlog backlog, boolean console) {
         this.sessions = sessions;
         this.cookie = cookie;
-        this.backlog = backlog;
+        this.bodies = new Bodies(
+                backlog,
+                HttpLimits.MAX_BODY_BYTES,
+                Answer.TOO_LARGE,
+                Answer.status(400, 3, "the body is truncated"),
+                Answer.TOO_MUCH_WAITS);
         this.console = console;
     }
 
@@ -72,7 +73,11 @@ final class RestApi {
         routes.after(this::refreshCookie);
         routes.exception(BadBodyException.class, (bad, context) -> bad.answer().answer(context));
         routes.exception(MethodNotAllowedResponse.class, RestApi::notAllowed);
-        routes.exception(HttpResponseException.class, (none, context) -> Answer.NOT_FOUND.answer(context));
+        routes.exception(
+                HttpResponseException.class,
+                (none, context) -> Problem.UNKNOWN_PATH
+                        .or(Answer.NOT_FOUND, context.path(), "unknown path. See /openapi.json")
+                        .answer(context));
         routes.exception(Exception.class, RestApi::failed);
     }
 
@@ -170,19 +175,10 @@ final class RestApi {
     private <T> Handler engine(Set<Field> fields, Function<JsonBody, Question<T>> question, Function<T, Answer> form) {
         return context -> {
             RestSession session = Objects.requireNonNull(context.attribute(SESSION));
-            CompletableFuture<byte[]> body = new CompletableFuture<>();
-            Request request = RequestFilter.jetty(context);
-            Backlog.Part waiting = backlog.of(
-                    request.getConnectionMetaData().getRemoteSocketAddress(),
-                    () -> threads(context)
-                            .execute(() -> body.completeExceptionally(new BadBodyException(Answer.TOO_MUCH_WAITS))));
-            Request.addCompletionListener(request, failure -> waiting.set(0));
-            context.future(() -> {
-                read(request, new ByteArrayOutputStream(), waiting, body);
-                return body.thenApply(utf8 -> question.apply(JsonBody.read(utf8, fields)))
-                        .thenCompose(asked -> sessions.ask(session, asked, form, threads(context)))
-                        .thenAccept(answer -> answer.answer(context));
-            });
+            context.future(() -> bodies.read(RequestFilter.jetty(context))
+                    .thenApply(utf8 -> question.apply(JsonBody.read(utf8, fields)))
+                    .thenCompose(asked -> sessions.ask(session, asked, form, threads(context)))
+                    .thenAccept(answer -> answer.answer(context)));
         };
     }
 
@@ -190,36 +186,13 @@ final class RestApi {
         return RequestFilter.jetty(context).getContext();
     }
 
-    /** Reads a body as it arrives, so that slow clients do not occupy a thread. */
-    private static void read(
-            Request request, ByteArrayOutputStream read, Backlog.Part waiting, CompletableFuture<byte[]> body) {
-        while (!body.isDone()) {
-            Content.Chunk chunk = request.read();
-            if (chunk == null) {
-                request.demand(() -> read(request, read, waiting, body));
-                return;
-            }
-            if (Content.Chunk.isFailure(chunk)) {
-                body.completeExceptionally(new BadBodyException("the body is truncated"));
-                return;
-            }
-            read.writeBytes(BufferUtil.toArray(chunk.getByteBuffer()));
-            chunk.release();
-            // The body is there as bytes, as text and as a request.
-            waiting.set(3L * read.size());
-            if (read.size() > HttpLimits.MAX_BODY_BYTES) {
-                body.completeExceptionally(new BadBodyException(Answer.TOO_LARGE));
-            } else if (chunk.isLast()) {
-                body.complete(read.toByteArray());
-            }
-        }
-    }
-
     private static void notAllowed(MethodNotAllowedResponse refused, Context context) {
         String[] methods = String.join(", ", refused.getDetails().values()).split(", ");
         Arrays.sort(methods);
         context.header("Allow", String.join(", ", methods));
-        Answer.NOT_ALLOWED.answer(context);
+        Problem.METHOD_NOT_ALLOWED
+                .or(Answer.NOT_ALLOWED, context.path(), "this path takes only " + String.join(", ", methods))
+                .answer(context);
     }
 
     private static void failed(Exception failure, Context context) {
@@ -227,8 +200,12 @@ final class RestApi {
             // The client has disconnected before it got the answer.
             return;
         }
-        log.error("A request to {} failed", context.path(), failure);
-        Answer.status(500, 13, "internal error").answer(context);
+        // The rest of such a path is the secret id of a request.
+        String path = context.path().startsWith(LockApi.PATH) ? LockApi.PATH : context.path();
+        log.error("A request to {} failed", path, failure);
+        Problem.INTERNAL
+                .or(Answer.status(500, 13, "internal error"), path, "internal error")
+                .answer(context);
     }
 
     private void describe(Context context) throws IOException {
@@ -237,8 +214,20 @@ final class RestApi {
             read("admin-openapi.json")
                     .entrySet()
                     .forEach(path -> description.getAsJsonObject("paths").add(path.getKey(), path.getValue()));
+            merge(read("requests-openapi.json"), description);
         }
         new Answer(200, Answer.JSON, description.toString()).answer(context);
+    }
+
+    /** Adds the members of one object to another, also within the objects that both have. */
+    private static void merge(JsonObject from, JsonObject into) {
+        from.asMap().forEach((name, value) -> {
+            if (into.get(name) instanceof JsonObject known) {
+                merge(value.getAsJsonObject(), known);
+            } else {
+                into.add(name, value);
+            }
+        });
     }
 
     private static JsonObject read(String resource) throws IOException {

@@ -105,7 +105,8 @@ public final class LdlmSessions {
         List.copyOf(open).forEach(LdlmSession::serverCloses);
     }
 
-    Sequencer sequencer() {
+    /** Returns the sequencer of the server. Thread-safe. */
+    public Sequencer sequencer() {
         return sequencer;
     }
 

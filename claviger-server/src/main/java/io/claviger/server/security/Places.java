@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *       says how much memory one of its connections takes.
  * <li>If the server has a password, clients that have not sent it yet may use an eighth of the places, and each has 30
  *     s. When there are too many, the one that has waited longest is closed. Regular clients send the password at once.
+ * <li>A connection whose call waits for a lock counts in the limit of waiting calls, instead of the places of its address.
  * </ul>
  */
 public final class Places {
@@ -41,6 +42,15 @@ public final class Places {
 
     /** The approximate memory of a connection of the text or the native protocol. */
     public static final int PLAIN_BYTES = 3 * 1024;
+
+    /** The limit of waiting calls, if the heap and the places suffice. */
+    public static final int MAX_WAITING = 10_000;
+
+    /** The approximate memory that a waiting call adds to its connection. All may take a quarter of the heap. */
+    private static final int WAITING_BYTES = 6 * 1024;
+
+    /** Waiting calls may use three fifths of the places. The rest is for holders, which must renew. */
+    private static final double SHARE_OF_WAITING = 0.6;
 
     private static final int PART_OF_HEAP = 4;
 
@@ -67,6 +77,8 @@ public final class Places {
     private final Set<Place> ofIdentities = new HashSet<>();
     private final RareMessage refusal = new RareMessage();
     private final Refusals refusals = new Refusals();
+    private final long mostWaiting;
+    private int waiting;
     private int taken;
     private long takenBytes;
 
@@ -85,6 +97,7 @@ public final class Places {
         this.allBytes = heapBytes / PART_OF_HEAP;
         this.tlsBytes = tlsBytes;
         this.all = all;
+        this.mostWaiting = Math.min(MAX_WAITING, Math.min((long) (all * SHARE_OF_WAITING), allBytes / WAITING_BYTES));
         this.asksForProof = asksForProof;
     }
 
@@ -210,6 +223,7 @@ public final class Places {
         private final Runnable close;
         private String network;
         private boolean left;
+        private boolean waits;
         private int bytes;
         private volatile @Nullable Future<?> limit;
         private volatile @Nullable Caller caller;
@@ -267,6 +281,33 @@ public final class Places {
             }
         }
 
+        /** Counts the connection as a waiting call until {@link #endWait}. Returns false if there are too many. */
+        public boolean beginWait() {
+            synchronized (Places.this) {
+                if (!waits && !left && waiting < mostWaiting) {
+                    waits = true;
+                    waiting++;
+                    leaveNetwork();
+                }
+                return waits;
+            }
+        }
+
+        /** Counts the connection for its address again, if it has waited. */
+        public void endWait() {
+            synchronized (Places.this) {
+                if (waits) {
+                    waits = false;
+                    waiting--;
+                    takenFrom.merge(network, 1, Integer::sum);
+                }
+            }
+        }
+
+        private void leaveNetwork() {
+            takenFrom.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
+        }
+
         /** Sets the memory of the connection, when its protocol is known. */
         public void resize(int protocolBytes) {
             synchronized (Places.this) {
@@ -299,7 +340,8 @@ public final class Places {
         private void free() {
             taken--;
             count(0);
-            takenFrom.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
+            endWait();
+            leaveNetwork();
             byAddress.remove(from, this);
         }
 

@@ -338,7 +338,9 @@ class AdminApiE2eTest {
         acquire(connect("client"), "a", 1);
         JsonObject paths = get("/openapi.json").getAsJsonObject("paths");
         Set<String> described = new TreeSet<>();
-        paths.keySet().stream().filter(AdminApi::has).forEach(described::add);
+        paths.keySet().stream()
+                .filter(path -> AdminApi.has(path) && !Calls.has(path))
+                .forEach(described::add);
         assertThat(described).hasSize(13).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {
             if (path.startsWith("/api/") && paths.getAsJsonObject(path).has("get")) {

@@ -8,6 +8,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.TestWait;
+import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -90,7 +91,9 @@ class HttpFrontE2eTest {
     void onlyTheSlowAreClosed() throws Exception {
         Server jetty = new Server();
         ServerConnector listener = new ServerConnector(
-                jetty, new HttpConnections(new HttpConfiguration(), new Places(100, false), Duration.ofSeconds(1)));
+                jetty,
+                new HttpConnections(
+                        new HttpConfiguration(), new Places(100, false), new Backlog(), Duration.ofSeconds(1)));
         listener.setHost("127.0.0.1");
         jetty.addConnector(listener);
         jetty.setHandler(new Repeater());

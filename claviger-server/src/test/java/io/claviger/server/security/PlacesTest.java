@@ -45,6 +45,24 @@ class PlacesTest {
     }
 
     @Test
+    void waitingCallsHaveALimitOfTheirOwn_whichLeavesPlacesForHolders() {
+        Places places = new Places(1_000, false);
+        List<Place> waiting = new ArrayList<>();
+        Place next = enter(places, GREEDY).orElseThrow();
+        while (next.beginWait()) {
+            waiting.add(next);
+            next = enter(places, GREEDY).orElseThrow();
+        }
+        assertThat(waiting).hasSize(600);
+        waiting.get(0).endWait();
+        assertThat(next.beginWait()).isTrue();
+
+        next.leave();
+        waiting.forEach(Place::leave);
+        assertThat(enterAll(places, GREEDY)).isEqualTo(500);
+    }
+
+    @Test
     void aFewPlacesAreForAnybody() {
         Places places = new Places(100, false);
         assertThat(enterAll(places, GREEDY)).isEqualTo(Places.ALWAYS);

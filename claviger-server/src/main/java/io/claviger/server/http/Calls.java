@@ -1,0 +1,76 @@
+package io.claviger.server.http;
+
+import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.Requester;
+import io.claviger.server.security.Backlog;
+import io.claviger.server.security.Network;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import java.util.concurrent.CompletableFuture;
+import org.eclipse.jetty.server.Request;
+
+/** Runs the calls of {@link LockApi} and {@link RecordApi}. No thread waits for a body, the engine or a lock. */
+final class Calls {
+    private final Backlog backlog;
+
+    /** Reads a call and passes it to the engine. */
+    interface Endpoint {
+        /** @throws BadBodyException if the call is not valid */
+        CompletableFuture<Outcome> call(Context context, Requester from, byte[] body);
+    }
+
+    Calls(Backlog backlog) {
+        this.backlog = backlog;
+    }
+
+    /** Returns whether a path belongs to the API for locks and records. */
+    static boolean has(String path) {
+        return path.equals(RecordApi.PATH) || path.startsWith(LockApi.PATH);
+    }
+
+    /** Keeps proxies and browsers from storing any answer of this API. */
+    static void forbidCaching(Context context) {
+        if (has(context.path())) {
+            context.header("Cache-Control", "no-store");
+        }
+    }
+
+    /**
+     * Returns the handler of an endpoint.
+     *
+     * @param field what the body is, for the answer if it is too long
+     */
+    Handler handler(String field, int maxBytes, Endpoint endpoint) {
+        String tooLarge = "the " + field + " is longer than " + maxBytes + " bytes, the most allowed";
+        Bodies bodies = new Bodies(
+                backlog,
+                maxBytes,
+                Problem.TOO_LARGE.in(field, tooLarge).answer(),
+                Problem.MALFORMED_REQUEST.answer("the body is truncated"),
+                Problem.OVERLOADED.answer("too many calls are unfinished. Repeat this one"));
+        return context -> {
+            Request request = RequestFilter.jetty(context);
+            context.future(() -> bodies.read(request)
+                    .thenCompose(body -> endpoint.call(context, requester(context), body))
+                    .thenAcceptAsync(outcome -> send(outcome, context), request.getContext()));
+        };
+    }
+
+    private Requester requester(Context context) {
+        String network =
+                Network.of(RequestFilter.jetty(context).getConnectionMetaData().getRemoteSocketAddress());
+        return new Requester("", RequestFilter.ip(context), network);
+    }
+
+    private void send(Outcome outcome, Context context) {
+        Request request = RequestFilter.jetty(context);
+        if (outcome instanceof Outcome.Found found) {
+            Backlog.Part unread = backlog.of(
+                    request.getConnectionMetaData().getRemoteSocketAddress(),
+                    request.getConnectionMetaData().getConnection().getEndPoint()::close);
+            Request.addCompletionListener(request, failure -> unread.set(0));
+            unread.set(found.record().value().length());
+        }
+        Outcomes.send(outcome, context);
+    }
+}

@@ -1,0 +1,35 @@
+package io.claviger.server.http;
+
+import io.claviger.server.security.Places.Place;
+import io.javalin.http.Context;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import org.eclipse.jetty.server.Request;
+
+/** Counts a call in the limit of waiting calls, from its admission until its answer. Thread-safe. */
+final class WaitingCall {
+    private final Place place;
+    private boolean isAnswered;
+
+    private WaitingCall(Place place) {
+        this.place = place;
+    }
+
+    /** Returns the check that a call must pass before it waits. Any thread may make it. */
+    static BooleanSupplier admission(Context context) {
+        Request request = RequestFilter.jetty(context);
+        WaitingCall call =
+                new WaitingCall(Objects.requireNonNull(HttpConnections.placeOf(request.getConnectionMetaData())));
+        Request.addCompletionListener(request, failure -> call.answered());
+        return call::admit;
+    }
+
+    private synchronized boolean admit() {
+        return !isAnswered && place.beginWait();
+    }
+
+    private synchronized void answered() {
+        isAnswered = true;
+        place.endWait();
+    }
+}

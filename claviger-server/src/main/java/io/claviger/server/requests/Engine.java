@@ -1,0 +1,91 @@
+package io.claviger.server.requests;
+
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Rejection;
+import io.claviger.engine.SessionKind;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.Sequencer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The engine as one requester uses it. Used on the engine's thread, where all its stages complete too. */
+record Engine(Sequencer sequencer, Requester requester, MachineLoop loop) {
+    /** How long a call waits for the engine. After that, its client is told to repeat it. */
+    static final long ANSWER_MILLIS = 3_000;
+
+    private static final Logger log = LoggerFactory.getLogger(Engine.class);
+
+    /** Returns the command that opens a session. With an empty label, the session gets the default. */
+    Command open(long session, SessionKind kind, long ttlNanos, OwnerKey secret, String label) {
+        String shown = label.isEmpty() ? "HTTP client at " + requester.ip() : label;
+        return new Command.OpenSession(session, kind, ttlNanos, secret, shown, requester.network());
+    }
+
+    CompletionStage<Event.Reply> submit(Command command) {
+        return onLoop(sequencer.submit(command));
+    }
+
+    /**
+     * Submits a command that opens a session, and one in that session.
+     *
+     * @return the reply to the second; the reply to the first if that says why there is no session
+     */
+    CompletionStage<Event.Reply> submit(Command open, Command command) {
+        return submit(open).thenCombine(submit(command), (opened, reply) -> explains(opened, reply) ? opened : reply);
+    }
+
+    private static boolean explains(Event.Reply opened, Event.Reply reply) {
+        return opened instanceof Event.Rejected && !isRejected(opened, Rejection.SESSION_EXISTS) && lacksSession(reply);
+    }
+
+    /** Submits a command whose reply does not matter. */
+    void send(Command command) {
+        var unused = sequencer.submit(command);
+    }
+
+    <T> CompletionStage<T> query(Function<LockMachine, T> question) {
+        return onLoop(sequencer.query(question));
+    }
+
+    /** Returns the outcome of a call that has failed, and logs the failure unless it is one of the sequencer. */
+    static Outcome unanswered(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (!(cause instanceof NoAnswerException)) {
+            log.error("A call of the HTTP API failed", cause);
+        }
+        return Outcome.Plain.UNANSWERED;
+    }
+
+    static boolean lacksSession(Event.Reply reply) {
+        return isRejected(reply, Rejection.UNKNOWN_SESSION);
+    }
+
+    static boolean isRejected(Event.Reply reply, Rejection reason) {
+        return reply instanceof Event.Rejected rejected && rejected.reason() == reason;
+    }
+
+    private <T> CompletionStage<T> onLoop(CompletionStage<T> stage) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Sequencer.pass(
+                stage,
+                value -> loop.run(() -> result.complete(value)),
+                failure -> loop.run(() -> result.completeExceptionally(new NoAnswerException(failure))));
+        return result;
+    }
+
+    /** The sequencer has failed, for example because this server no longer leads. */
+    private static final class NoAnswerException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        NoAnswerException(Throwable cause) {
+            super(null, cause, false, false);
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package io.claviger.server.requests;
+
+import io.claviger.engine.Event;
+import io.claviger.engine.LossReason;
+import io.claviger.engine.OwnerKey;
+import io.claviger.server.requests.Outcome.Plain;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.Sequencer;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the requests for locks that clients name by an id (H1 to H5). The calls of one request run one after the other,
+ * and one of them can wait, without a thread. {@link RequestSteps} has their commands.
+ *
+ * <p><b>A call that has waited never returns the grant</b>, because the server cannot tell whether its client is still
+ * there. It says that the lock is ready, and the next call collects it. A grant that is not collected ends after 10 s.
+ *
+ * <p>A call without an answer of the engine ends nothing, since its client can repeat it. Thread-safe; the results never
+ * fail.
+ */
+public final class LockRequests {
+    private static final CompletionStage<Outcome> UNANSWERED = CompletableFuture.completedStage(Plain.UNANSWERED);
+
+    private final Sequencer sequencer;
+    private final MachineLoop loop;
+
+    // The fields below are confined to the engine's thread.
+    private final Map<OwnerKey, Request> active = new HashMap<>();
+    private final EndedRequests ended =
+            new EndedRequests(System::nanoTime, Runtime.getRuntime().maxMemory());
+    private boolean closed;
+
+    /** Creates the requests of a server. */
+    public LockRequests(Sequencer sequencer, MachineLoop loop) {
+        this.sequencer = sequencer;
+        this.loop = loop;
+    }
+
+    /** Makes or repeats a request, and waits while it is queued. */
+    public CompletableFuture<Outcome> put(Requester from, String id, Terms terms, Wait wait) {
+        RequestKeys keys = RequestKeys.of(from.owner(), id);
+        return call(from, keys, steps -> steps.put(terms, wait.nanos() > 0), Outcome.Queued.class, wait);
+    }
+
+    /** Returns the state of a request. If it is held, waits for its loss first. */
+    public CompletableFuture<Outcome> get(Requester from, String id, Wait wait) {
+        RequestKeys keys = RequestKeys.of(from.owner(), id);
+        // After the wait, the state is read again: the client may have renewed, and this server may no longer lead.
+        return call(from, keys, RequestSteps::get, Outcome.Held.class, wait)
+                .thenCompose(outcome -> outcome instanceof Outcome.Held && wait.nanos() > 0
+                        ? call(from, keys, RequestSteps::get)
+                        : CompletableFuture.completedFuture(outcome));
+    }
+
+    /** Restarts the lease of a request that is held. */
+    public CompletableFuture<Outcome> renew(Requester from, String id) {
+        return call(from, RequestKeys.of(from.owner(), id), RequestSteps::renew);
+    }
+
+    /**
+     * Releases or withdraws a request.
+     *
+     * @param unused whether no work was done under the grant, so that its minimum time does not count
+     */
+    public CompletableFuture<Outcome> delete(Requester from, String id, boolean unused) {
+        return call(from, RequestKeys.of(from.owner(), id), steps -> steps.delete(unused));
+    }
+
+    /** Ends the calls that wait, and lets no other wait. Grants and places stay. */
+    public void close() {
+        loop.run(() -> {
+            closed = true;
+            List.copyOf(active.values()).forEach(request -> request.endWait(found -> Plain.UNANSWERED));
+        });
+    }
+
+    private CompletableFuture<Outcome> call(Requester from, RequestKeys keys, Step step) {
+        return call(from, keys, step, Outcome.class, Wait.NONE);
+    }
+
+    private CompletableFuture<Outcome> call(
+            Requester from, RequestKeys keys, Step step, Class<? extends Outcome> waitsAfter, Wait wait) {
+        Call call = new Call(new Engine(sequencer, from, loop), step, waitsAfter, wait, new CompletableFuture<>());
+        loop.run(() ->
+                active.computeIfAbsent(keys.grant(), key -> new Request(keys)).add(call));
+        return call.answered()
+                .completeOnTimeout(UNANSWERED, Engine.ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                .thenCompose(Function.identity());
+    }
+
+    /** Does the work of a call. */
+    private interface Step extends Function<RequestSteps, CompletionStage<Outcome>> {}
+
+    /**
+     * A call of a client.
+     *
+     * @param waitsAfter the outcome of the step after which the call waits
+     * @param answered completes when the engine has answered, or has taken too long. Its value completes after the wait
+     */
+    private record Call(
+            Engine engine,
+            Step step,
+            Class<? extends Outcome> waitsAfter,
+            Wait limit,
+            CompletableFuture<CompletionStage<Outcome>> answered) {}
+
+    /**
+     * A call that waits.
+     *
+     * @param found the outcome of its step
+     */
+    private record Waiting(Outcome found, CompletableFuture<Outcome> result, Future<?> timer) {}
+
+    /** The calls of one request. It exists while it has any. */
+    private final class Request {
+        private final RequestKeys keys;
+        private final ArrayDeque<Call> calls = new ArrayDeque<>(1);
+        private boolean isRunning;
+        private @Nullable Waiting waiting;
+        private long watched;
+
+        /** The newest notice since the running call has read the state. */
+        private Event.@Nullable Notice missed;
+
+        Request(RequestKeys keys) {
+            this.keys = keys;
+        }
+
+        void add(Call call) {
+            calls.removeIf(earlier -> earlier.answered().isDone());
+            calls.add(call);
+            runNext();
+        }
+
+        private void runNext() {
+            if (isRunning) {
+                return;
+            }
+            Call call = nextUnanswered();
+            if (call == null) {
+                leaveIfIdle();
+                return;
+            }
+            isRunning = true;
+            LongConsumer watch = call.limit().nanos() > 0 ? this::watch : session -> {};
+            CompletionStage<Outcome> step = CompletableFuture.completedStage(
+                            new RequestSteps(call.engine(), keys, ended, watch))
+                    .thenCompose(call.step());
+            Sequencer.pass(step, outcome -> finish(call, outcome), failure -> finish(call, Engine.unanswered(failure)));
+        }
+
+        private @Nullable Call nextUnanswered() {
+            Call call = calls.poll();
+            while (call != null && call.answered().isDone()) {
+                call = calls.poll();
+            }
+            return call;
+        }
+
+        private void finish(Call call, Outcome outcome) {
+            if (outcome == Plain.DONE) {
+                endWait(found -> Plain.RELEASED);
+            }
+            boolean waits = call.limit().nanos() > 0
+                    && call.waitsAfter().isInstance(outcome)
+                    && !call.answered().isDone();
+            call.answered().complete(waits ? await(outcome, call.limit()) : CompletableFuture.completedStage(outcome));
+            isRunning = false;
+            if (calls.isEmpty()) {
+                leaveIfIdle();
+            } else {
+                // In a task of its own, so that many calls do not nest.
+                loop.executor().execute(this::runNext);
+            }
+        }
+
+        private CompletionStage<Outcome> await(Outcome found, Wait wait) {
+            endWait(older -> older);
+            if (missed != null) {
+                return CompletableFuture.completedStage(after(missed, found));
+            }
+            if (closed || !wait.admission().getAsBoolean()) {
+                return CompletableFuture.completedStage(closed ? Plain.UNANSWERED : Plain.TOO_MANY_WAITING);
+            }
+            Future<?> timer = loop.executor().schedule(() -> endWait(same -> same), wait.nanos(), TimeUnit.NANOSECONDS);
+            waiting = new Waiting(found, new CompletableFuture<>(), timer);
+            return waiting.result();
+        }
+
+        /** Answers the call that waits, if there is one. The function gets the outcome of its step. */
+        void endWait(UnaryOperator<Outcome> outcome) {
+            Waiting ending = waiting;
+            if (ending != null) {
+                waiting = null;
+                ending.timer().cancel(false);
+                leaveIfIdle();
+                ending.result().complete(outcome.apply(ending.found()));
+            }
+        }
+
+        private void watch(long session) {
+            missed = null;
+            if (watched != session) {
+                unwatch();
+                watched = session;
+                sequencer.subscribe(session, notice -> {
+                    missed = notice;
+                    endWait(found -> after(notice, found));
+                });
+            }
+        }
+
+        private void unwatch() {
+            if (watched != 0) {
+                sequencer.unsubscribe(watched);
+                watched = 0;
+            }
+        }
+
+        private void leaveIfIdle() {
+            if (!isRunning && waiting == null && calls.isEmpty() && active.remove(keys.grant(), this)) {
+                unwatch();
+            }
+        }
+    }
+
+    /** Returns the outcome of a call that a notice has woken. */
+    private static Outcome after(Event.Notice notice, Outcome found) {
+        if (found instanceof Outcome.Queued queued) {
+            return new Outcome.Queued(queued.name(), notice instanceof Event.Granted);
+        }
+        return notice instanceof Event.Lost lost && lost.reason() == LossReason.REVOKED ? Plain.REVOKED : Plain.LOST;
+    }
+}

@@ -1,0 +1,107 @@
+package io.claviger.server.requests;
+
+import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.Origin;
+import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Rejection;
+import io.claviger.engine.SessionKind;
+import io.claviger.server.requests.Outcome.Plain;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.OwnerKeys;
+import io.claviger.server.sequencer.Sequencer;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Reads and writes records for clients without a session. Thread-safe; the results never fail. */
+public final class RecordRequests {
+    /** How long the result of a write with an idempotency key is kept (H6). */
+    static final long KEPT_NANOS = 60_000_000_000L;
+
+    private final Sequencer sequencer;
+    private final MachineLoop loop;
+
+    /** Confined to the engine's thread. */
+    private final OwnerKeys secrets = new OwnerKeys();
+
+    /** Creates the calls of a server. */
+    public RecordRequests(Sequencer sequencer, MachineLoop loop) {
+        this.sequencer = sequencer;
+        this.loop = loop;
+    }
+
+    /** Reads a record (K6). */
+    public CompletableFuture<Outcome> read(Requester from, String key) {
+        return call(
+                from,
+                engine -> engine.query(machine -> machine.record(key)
+                        .filter(record -> record.leftNanos() > 0)
+                        .<Outcome>map(Outcome.Found::new)
+                        .orElse(Plain.NO_RECORD)));
+    }
+
+    /** Writes a record, in a session that ends at once. */
+    public CompletableFuture<Outcome> write(Requester from, RecordWrite write) {
+        return call(from, engine -> {
+            long session = secrets.next().high();
+            CompletionStage<Event.Reply> reply = engine.submit(
+                    engine.open(session, SessionKind.KEPT, 0, secrets.next(), ""),
+                    write.command(Origin.unnumbered(session)));
+            engine.send(new Command.DetachSession(session, 0));
+            return reply.thenApply(RecordRequests::outcome);
+        });
+    }
+
+    /**
+     * Writes a record unless a call with this key has done so, and returns the first outcome (H6).
+     *
+     * <p>The key selects a session, in which the write has the number 1. So the engine keeps its reply (S8). The secret and
+     * the connection epoch follow from the write. So another write can neither attach, nor have an effect (S4).
+     */
+    public CompletableFuture<Outcome> writeOnce(Requester from, RecordWrite write, String idempotencyKey) {
+        ByteBuffer ofKey =
+                new Digest("key").add(from.owner()).add(idempotencyKey).finish();
+        long session = ofKey.getLong();
+        ByteBuffer ofWrite = write.fingerprint(ofKey.getLong());
+        OwnerKey secret = AuxiliarySessions.secret(session, ofWrite.getLong());
+        int epoch = 2 + (ofWrite.getInt() >>> 2);
+        return call(from, engine -> {
+            CompletionStage<Event.Reply> attached = engine.submit(
+                    engine.open(session, SessionKind.TIMED, KEPT_NANOS, secret, ""),
+                    new Command.AttachSession(session, secret, epoch));
+            CompletionStage<Event.Reply> written = engine.submit(write.command(new Origin(session, epoch, 1, 0)));
+            return attached.thenCombine(
+                    written, (first, second) -> outcome(first instanceof Event.Rejected ? first : second));
+        });
+    }
+
+    private static Outcome outcome(Event.Reply reply) {
+        if (reply instanceof Event.RecordPut put) {
+            return new Outcome.Written(put.version());
+        }
+        if (reply instanceof Event.RecordDeleted deleted) {
+            return deleted.version() == 0 ? Plain.NO_RECORD : Plain.DONE;
+        }
+        if (reply instanceof Event.VersionMismatch mismatch) {
+            return new Outcome.Mismatch(mismatch.version());
+        }
+        if (Engine.isRejected(reply, Rejection.WRONG_SECRET)) {
+            return Plain.OTHER_WRITE;
+        }
+        return Engine.lacksSession(reply) ? Plain.UNANSWERED : new Outcome.Refused(reply);
+    }
+
+    private CompletableFuture<Outcome> call(Requester from, Function<Engine, CompletionStage<Outcome>> work) {
+        CompletableFuture<Outcome> result = new CompletableFuture<>();
+        loop.run(() -> Sequencer.pass(
+                CompletableFuture.completedStage(new Engine(sequencer, from, loop))
+                        .thenCompose(work),
+                result::complete,
+                failure -> result.complete(Engine.unanswered(failure))));
+        return result.completeOnTimeout(Plain.UNANSWERED, Engine.ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+    }
+}

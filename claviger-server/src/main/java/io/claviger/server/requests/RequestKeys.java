@@ -1,0 +1,46 @@
+package io.claviger.server.requests;
+
+import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.OwnerKey;
+import java.nio.ByteBuffer;
+
+/**
+ * The sessions and keys of a request in the engine. They follow from its id, so every server finds
+ * them again (H5), and the id itself is stored nowhere.
+ *
+ * @param holding the session of the grant. It has no time to live, and ends with its grant
+ * @param waiting the session of the waiter. It expires when the client stops asking (H3)
+ * @param grant the key of the grant
+ * @param waiter the key of the waiter, and of its grant until the client collects that
+ * @param ticket the key of the grant while it moves from one session to the other
+ */
+record RequestKeys(long holding, long waiting, OwnerKey grant, OwnerKey waiter, OwnerKey ticket) {
+
+    static RequestKeys of(String owner, String id) {
+        ByteBuffer bits = new Digest("request").add(owner).add(id).finish();
+        return new RequestKeys(bits.getLong(), bits.getLong(), key(bits), key(bits), key(bits));
+    }
+
+    private static OwnerKey key(ByteBuffer bits) {
+        return new OwnerKey(bits.getLong(), bits.getLong());
+    }
+
+    /** Returns the secrets of the two sessions. They differ for other terms, which is how a server notices those (H2). */
+    Secrets secrets(Terms terms) {
+        ByteBuffer bits = new Digest("terms")
+                .add(grant.high())
+                .add(grant.low())
+                .add(terms.name())
+                .add(terms.permits())
+                .add(terms.capacity())
+                .add(terms.ttlNanos())
+                .add(terms.minimumNanos())
+                .add(terms.label())
+                .add(terms.actor())
+                .finish();
+        return new Secrets(key(bits), AuxiliarySessions.secret(waiting, bits.getLong()));
+    }
+
+    /** The secrets of the sessions of a request. */
+    record Secrets(OwnerKey holding, OwnerKey waiting) {}
+}

@@ -1,0 +1,10 @@
+/**
+ * The meaning of the HTTP API's requests for locks and records, without HTTP itself. Start with
+ * {@link io.claviger.server.requests.LockRequests}.
+ *
+ * <p>Internal; may change in any release.
+ */
+@NullMarked
+package io.claviger.server.requests;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,135 @@
+package io.claviger.server.http;
+
+import static io.claviger.server.http.ApiClient.newRequest;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.engine.Limits;
+import io.claviger.server.ServerConfig;
+import io.claviger.server.http.ApiClient.Reply;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the records of the HTTP API on a real server. Each test has its own keys. */
+class RecordApiE2eTest {
+    private static final String KEY = "Idempotency-Key";
+
+    private static RestServer server;
+    private static ApiClient api;
+
+    @BeforeAll
+    static void start() {
+        server = RestServer.withConsole(ServerConfig.builder());
+        api = new ApiClient(server.uri());
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
+
+    @Test
+    void K2_aConditionalWriteNeedsTheVersion() {
+        String record = "record?key=a%2F..%2F%C3%A4+b";
+        assertThat(api.get(record).summary()).isEqualTo("404 no_record");
+        String first = api.put(record, "1", "If-None-Match", "*").header("ETag");
+        assertThat(api.put(record, "2", "If-None-Match", "*").summary()).isEqualTo("412 version_mismatch");
+        String second = api.put(record + "&ttl=600", "2", "If-Match", first).header("ETag");
+        assertThat(api.put(record, "3", "If-Match", first).summary()).isEqualTo("412 version_mismatch");
+        assertThat(api.delete(record, "If-Match", first).summary()).isEqualTo("412 version_mismatch");
+
+        Reply read = api.get("record?key=a/../%C3%A4%20b");
+        assertThat(read.summary()).isEqualTo("200 2");
+        assertThat(read.header("ETag")).isEqualTo(second);
+        assertThat(Double.parseDouble(read.header("Claviger-TTL"))).isBetween(500.0, 600.0);
+        assertThat(api.delete(record, "If-Match", "W/" + second).status()).isEqualTo(204);
+        assertThat(api.delete(record).summary()).isEqualTo("404 no_record");
+    }
+
+    @Test
+    void K3_aGuardedWriteNeedsItsGrant() {
+        String request = newRequest();
+        String fence = "orders%2F7=" + api.put(request, "{'name':'orders/7'}").token();
+        assertThat(api.put("record?key=g", "1", "Claviger-Fence", fence).status())
+                .isEqualTo(204);
+        api.delete(request);
+        assertThat(api.put("record?key=g", "2", "Claviger-Fence", fence).summary())
+                .isEqualTo("412 not_holding");
+        assertThat(api.delete("record?key=g", "Claviger-Fence", fence).summary())
+                .isEqualTo("412 not_holding");
+        assertThat(api.get("record?key=g").summary()).isEqualTo("200 1");
+    }
+
+    @Test
+    void H6_aWriteWithAKeyTakesEffectOnce_alsoOverARestart(@TempDir Path data) {
+        String record = "record?key=once";
+        String version;
+        try (RestServer before = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
+            ApiClient client = new ApiClient(before.uri());
+            version = client.put(record, "1", KEY, "k1").header("ETag");
+            client.put(record, "2");
+        }
+        try (RestServer after = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
+            ApiClient client = new ApiClient(after.uri());
+            assertThat(client.put(record, "1", KEY, "k1").header("ETag")).isEqualTo(version);
+            assertThat(client.put(record, "3", KEY, "k1").summary()).isEqualTo("422 key_reused");
+            assertThat(client.delete(record, KEY, "k1").summary()).isEqualTo("422 key_reused");
+            assertThat(client.get(record).summary()).isEqualTo("200 2");
+
+            assertThat(client.delete(record, KEY, "k2").status()).isEqualTo(204);
+            client.put(record, "4");
+            assertThat(client.delete(record, KEY, "k2").status()).isEqualTo(204);
+            assertThat(client.get(record).summary()).isEqualTo("200 4");
+        }
+    }
+
+    @Test
+    void valuesFromEmptyToTheLimitArriveWhole_withAnyContentType() {
+        for (String value : new String[] {"", "a=b&c", "x".repeat(Limits.MAX_VALUE_BYTES)}) {
+            api.put("record?key=v", value, "Content-Type", "application/x-www-form-urlencoded");
+            assertThat(api.get("record?key=v").http().body()).isEqualTo(value);
+        }
+    }
+
+    @Test
+    void aBadCallIsRefusedWithItsField() {
+        String record = "record?key=bad";
+        assertThat(Stream.of(
+                                api.put("record", ""),
+                                api.put("record?key=", ""),
+                                api.put("record?key=%FF", ""),
+                                api.put(record + "&key=other", ""),
+                                api.put(record + "&ttl_seconds=5", ""),
+                                api.put(record + "&ttl=0", ""),
+                                api.put(record + "&ttl=5s", ""),
+                                api.put(record, "", "If-Match", "*"),
+                                api.put(record, "", "If-Match", "\"1\"", "If-None-Match", "*"),
+                                api.delete(record, "If-None-Match", "*"),
+                                api.put(record, "", "Claviger-Fence", "a"),
+                                api.put(record, "", "Claviger-Fence", "a=1, b=2"),
+                                api.put(record, "", "Claviger-Fence", "a=1", "Claviger-Fence", "b=2"),
+                                api.put(record, "", KEY, "k".repeat(256)),
+                                api.put(record, "x".repeat(Limits.MAX_VALUE_BYTES + 1)))
+                        .map(Reply::summary))
+                .containsExactly(
+                        "400 missing_field key",
+                        "400 invalid_value key",
+                        "400 malformed_request",
+                        "400 duplicate_field key",
+                        "400 unknown_field ttl_seconds",
+                        "400 invalid_value ttl",
+                        "400 invalid_value ttl",
+                        "400 invalid_value If-Match",
+                        "400 invalid_value If-None-Match",
+                        "400 invalid_value If-None-Match",
+                        "400 invalid_value Claviger-Fence",
+                        "400 invalid_value Claviger-Fence",
+                        "400 duplicate_field Claviger-Fence",
+                        "400 invalid_value Idempotency-Key",
+                        "413 too_large value");
+        assertThat(api.get(record).status()).isEqualTo(404);
+    }
+}
