@@ -1,0 +1,48 @@
+"""Distributed locks, semaphores, records and one-time jobs on a Claviger server.
+
+    client = claviger.connect("http://localhost:3145")
+    with client.lock("invoices/42") as lease:
+        print(lease.token)
+
+The names in `__all__` are the API. Modules whose names begin with an underscore are internal.
+"""
+
+from ._client import Client, connect
+from ._errors import (
+    AccessDeniedError,
+    AttemptsExhaustedError,
+    ClavigerError,
+    ConflictError,
+    LockBusyError,
+    LockLostError,
+    RejectedError,
+    UnavailableError,
+)
+from ._lease import Lease
+from ._lock import Lock
+from ._loss import LossEvent
+from ._once import Attempt, Once, Outcome
+from ._records import Record, Records
+
+__version__ = "0.1.0"
+
+__all__ = [
+    "AccessDeniedError",
+    "Attempt",
+    "AttemptsExhaustedError",
+    "ClavigerError",
+    "Client",
+    "ConflictError",
+    "Lease",
+    "Lock",
+    "LockBusyError",
+    "LockLostError",
+    "LossEvent",
+    "Once",
+    "Outcome",
+    "Record",
+    "Records",
+    "RejectedError",
+    "UnavailableError",
+    "connect",
+]

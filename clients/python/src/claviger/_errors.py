@@ -1,0 +1,49 @@
+"""The failures of calls. No message contains a password or the id of a request."""
+
+from __future__ import annotations
+
+
+class ClavigerError(Exception):
+    """The base class of all failures. Wrong arguments raise TypeError or ValueError instead."""
+
+    maybe_applied: bool
+    """False if the change did not happen. True if it perhaps happened."""
+
+    def __init__(self, message: str, *, maybe_applied: bool = False) -> None:
+        super().__init__(message)
+        self.maybe_applied = maybe_applied
+
+
+class LockBusyError(ClavigerError):
+    """The lock was not granted in time. The request has left the queue."""
+
+
+class LockLostError(ClavigerError):
+    """The lock is no longer held, so another client may have it. A write that it guarded did not happen."""
+
+
+class UnavailableError(ClavigerError):
+    """No server has answered in time. `maybe_applied` says whether one may have received the call."""
+
+
+class ConflictError(ClavigerError):
+    """A record did not meet the condition of a write. Nothing was changed."""
+
+
+class AttemptsExhaustedError(ClavigerError):
+    """A one-time job has used all its attempts without a success. The task did not run."""
+
+
+class RejectedError(ClavigerError):
+    """The call was refused, and repeating it does not help."""
+
+    code: str
+    """The stable code of the server, or an empty text."""
+
+    def __init__(self, message: str, *, code: str = "", maybe_applied: bool = False) -> None:
+        super().__init__(message, maybe_applied=maybe_applied)
+        self.code = code
+
+
+class AccessDeniedError(RejectedError):
+    """The password is missing or wrong, or the client has no permission for the name."""

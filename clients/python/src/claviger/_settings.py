@@ -1,0 +1,152 @@
+"""Combines the arguments of `connect`, the options of the URL and the variables. The first source wins."""
+
+from __future__ import annotations
+
+import os
+import ssl
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from . import _arguments, _url, _values
+
+CONNECT_TIMEOUT = 5.0
+RECONNECT_TIMEOUT = 45.0
+MAX_LABEL_LENGTH = 256
+
+_URL_OPTIONS = {"tls_ca": "ca", "tls_cert": "cert", "tls_key": "key"}
+_TLS = ("tls", "tls_ca", "tls_cert", "tls_key")
+# OpenSSL's X509_V_FLAG_PARTIAL_CHAIN, which Python names only from 3.10 on.
+_PARTIAL_CHAIN = 0x80000
+
+
+@dataclass(frozen=True)
+class Settings:
+    servers: tuple[_url.Server, ...]
+    tls: ssl.SSLContext | None
+    password: str | None = field(repr=False)
+    label: str | None
+    connect_timeout: float
+    reconnect_timeout: float
+
+
+class _Given(NamedTuple):
+    """The value of a setting, and the name under which the user gave it."""
+
+    name: str
+    value: object
+    is_argument: bool = False
+
+
+def read(url: str | Sequence[str] | None, arguments: Mapping[str, object]) -> Settings:
+    """Reads the settings. An argument that is None was not given."""
+    parsed = _url.parse(_url_text(url), _variable("CLAVIGER_HTTP_PORT"))
+
+    def first(*keys: str) -> dict[str, _Given]:
+        return _first_source(keys, arguments, parsed.options)
+
+    label = first("label").get("label")
+    return Settings(
+        parsed.servers,
+        _tls(parsed.scheme, first(*_TLS)),
+        _password(first("password", "password_file")),
+        None if label is None else _arguments.text(label.name, label.value, MAX_LABEL_LENGTH),
+        _connect_timeout(first("connect_timeout").get("connect_timeout")),
+        _arguments.seconds("reconnect_timeout", arguments["reconnect_timeout"], 0.001),
+    )
+
+
+def _variable(name: str) -> str | None:
+    value = os.environ.get(name, "")
+    return (value if name == "CLAVIGER_PASSWORD" else _values.clean(value)) or None
+
+
+def _url_text(url: object) -> str:
+    if url is None:
+        # There is no default: client.yaml may send the command line to another server, with other locks.
+        url = _variable("CLAVIGER_URL")
+        if url is None:
+            raise ValueError(
+                f"no server is named. Pass a URL such as http://HOST:{_url.HTTP_PORT}, or set CLAVIGER_URL"
+            )
+    if isinstance(url, (list, tuple)) and all(isinstance(each, str) for each in url):
+        url = ",".join(url)
+    if not isinstance(url, str):
+        raise TypeError(f"url must be a str or a list of them, not {type(url).__name__}")
+    return url
+
+
+def _first_source(
+    keys: Sequence[str], arguments: Mapping[str, object], options: Mapping[str, str]
+) -> dict[str, _Given]:
+    """Returns settings that belong together, all from the first source that has one of them."""
+    passed, in_url, in_variables = {}, {}, {}
+    for key in keys:
+        option, variable = _URL_OPTIONS.get(key, key.replace("_", "-")), f"CLAVIGER_{key.upper()}"
+        if arguments[key] is not None:
+            passed[key] = _Given(key, arguments[key], is_argument=True)
+        if option in options:
+            in_url[key] = _Given(f"the URL's option {option}", options[option])
+        if _variable(variable) is not None:
+            in_variables[key] = _Given(variable, _variable(variable))
+    return passed or in_url or in_variables
+
+
+def _connect_timeout(given: _Given | None) -> float:
+    if given is None:
+        return CONNECT_TIMEOUT
+    value = given.value if given.is_argument else _values.duration(given.name, str(given.value))
+    return _arguments.seconds(given.name, value, 0.001)
+
+
+def _password(given: Mapping[str, _Given]) -> str | None:
+    if len(given) > 1:
+        raise ValueError(f"{given['password_file'].name} cannot be combined with {given['password'].name}")
+    if "password_file" in given:
+        return _values.password_of_file(given["password_file"].name, given["password_file"].value)
+    return _values.password(given["password"].name, given["password"].value) if given else None
+
+
+def _tls(scheme: str, given: Mapping[str, _Given]) -> ssl.SSLContext | None:
+    files = {key: each for key, each in given.items() if key != "tls"}
+    switch = given.get("tls")
+    if switch is None:
+        wanted = scheme == "https" or bool(files)
+    elif switch.is_argument:
+        wanted = isinstance(switch.value, ssl.SSLContext) or _arguments.flag("tls", switch.value)
+    else:
+        wanted = _values.boolean(switch.name, str(switch.value))
+    names = " and ".join(each.name for each in given.values())
+    if wanted and scheme == "http":
+        raise ValueError(f"the URL begins with http://, but TLS is set by {names}. Write https://, or pass tls=False")
+    if not wanted and (files or scheme == "https"):
+        raise ValueError(f"TLS is turned off, but https:// or a file asks for it. Check {names}")
+    if switch is not None and isinstance(switch.value, ssl.SSLContext):
+        if files:
+            raise ValueError("an SSLContext cannot be combined with tls_ca, tls_cert or tls_key")
+        return switch.value
+    return _context(files) if wanted else None
+
+
+def _context(files: Mapping[str, _Given]) -> ssl.SSLContext:
+    paths = {key: _values.file_name(each.name, each.value) for key, each in files.items()}
+    if ("tls_cert" in paths) != ("tls_key" in paths):
+        raise ValueError("a client certificate needs both tls_cert and tls_key")
+    try:
+        context = ssl.create_default_context(cafile=paths.get("tls_ca"))
+    except OSError:
+        raise ValueError(f"cannot read certificates (PEM) from {paths.get('tls_ca')}") from None
+    context.minimum_version = ssl.TLSVersion.TLSv1_2
+    if "tls_ca" in paths:
+        # As on the command line, the file may hold the server's own certificate, or that of a CA without extensions.
+        context.verify_flags = ssl.VerifyFlags(context.verify_flags & ~ssl.VERIFY_X509_STRICT | _PARTIAL_CHAIN)
+    if "tls_cert" in paths:
+        try:
+            # Without a password, OpenSSL would ask for one on the terminal.
+            context.load_cert_chain(paths["tls_cert"], paths["tls_key"], password="")
+        except OSError:
+            raise ValueError(
+                f"cannot use the certificate {paths['tls_cert']} with the key {paths['tls_key']}."
+                " Both must be PEM and belong together, and the key must not be encrypted"
+            ) from None
+    return context

@@ -1,0 +1,69 @@
+import os
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+import claviger
+import pytest
+from servers import LIMIT, Proxies, Proxy, Server, python
+
+
+@pytest.fixture(autouse=True)
+def _without_the_users_settings(monkeypatch):
+    for variable in [each for each in os.environ if each.startswith("CLAVIGER_")]:
+        monkeypatch.delenv(variable)
+
+
+@pytest.fixture(scope="session")
+def server(tmp_path_factory):
+    with Server(tmp_path_factory.mktemp("server")) as started:
+        with claviger.connect(started.ready().url, connect_timeout=LIMIT) as first, first.lock("warm-up"):
+            pass
+        yield started
+
+
+@pytest.fixture
+def client(server):
+    with claviger.connect(server.url, label="the test") as connected:
+        yield connected
+
+
+@pytest.fixture
+def name():
+    return f"invoices/{uuid.uuid4()}"
+
+
+@pytest.fixture
+def threads():
+    pool = ThreadPoolExecutor(8)
+    yield pool
+    pool.shutdown(wait=False)
+
+
+@pytest.fixture
+def start():
+    """Starts Python programs, and kills those that outlive the test."""
+    started = []
+    yield lambda *arguments, **variables: started.append(python(*arguments, **variables)) or started[-1]
+    for process in started:
+        with process:
+            process.kill()
+
+
+@pytest.fixture(scope="session")
+def proxies():
+    driver = Proxies()
+    with driver.process:
+        yield driver
+
+
+@pytest.fixture
+def proxy(proxies, server):
+    opened = Proxy(proxies, server)
+    yield opened
+    opened("close")
+
+
+def pytest_terminal_summary(terminalreporter):
+    """Lists the skipped tests in the form that CI collects."""
+    for report in terminalreporter.stats.get("skipped", []):
+        terminalreporter.write_line(f"skip: {report.nodeid}: {report.longrepr[2].removeprefix('Skipped: ')}")

@@ -1,0 +1,108 @@
+"""A faulty network, a restart, and a change of the leader."""
+
+import contextlib
+import threading
+import time
+
+import claviger
+import pytest
+from servers import LIMIT, Server, command, reserved_port, until
+
+
+def test_S7_a_holder_is_told_before_the_next_grant_while_its_renewal_hangs(client, proxy, name):
+    told = threading.Event()
+    with claviger.connect(proxy.url) as cut_off:
+        lease = cut_off.lock(name, ttl=2, on_lost=lambda _: told.set()).acquire()
+        proxy("hold", "TO_SERVER")
+        with client.lock(name):
+            assert told.is_set()
+        proxy("heal")
+        with pytest.raises(claviger.LockLostError, match="no renewal"):
+            lease.release()
+
+
+def test_S7_validity_counts_from_sending(proxy, name):
+    proxy("delay", "TO_CLIENT", 700)
+    with claviger.connect(proxy.url) as slow, slow.lock(name, ttl=100) as lease:
+        assert lease.remaining <= 98 - 0.7
+        proxy("heal")
+
+
+def test_S7_a_suspended_machine_finds_its_validity_ended(client, name, monkeypatch):
+    lease, now = client.lock(name).acquire(), time.time
+    with monkeypatch.context() as resumed:
+        resumed.setattr(time, "time", lambda: now() + 31)
+        assert lease.lost
+    assert not lease.valid
+
+
+def test_S8_K4_lost_answers_make_one_grant_and_one_write(server, proxy, name):
+    with claviger.connect(proxy.url) as client:
+        proxy("cutAfter", "TO_CLIENT", 0)
+        with client.lock(name, timeout=0) as lease:
+            assert [holder["token"] for holder in server.state(name)["holders"]] == [lease.token]
+            proxy("cutAfter", "TO_CLIENT", 0)
+        assert server.is_free(name)
+        proxy("cutAfter", "TO_CLIENT", 20)
+        assert client.records.put(name, "a", if_absent=True) == client.records.get(name).version
+        proxy("cutAfter", "TO_CLIENT", 0)
+        assert client.records.delete(name)
+
+
+def test_H4_a_lock_that_ended_unnoticed_is_not_taken_again(server, proxy, name):
+    with claviger.connect(proxy.url) as client:
+        lease = client.lock(name, ttl=3600).acquire()
+        proxy("refuse")
+        proxy("cut")
+        assert server.command("unlock", name, "--all", "--now").returncode == 0
+        proxy("heal")
+        assert lease.lost.wait(LIMIT) and server.is_free(name)
+
+
+def test_K4_an_error_says_whether_the_write_perhaps_happened(client, proxy, name):
+    with claviger.connect(proxy.url, connect_timeout=0.2) as faulty:
+        proxy("refuse")
+        with pytest.raises(claviger.UnavailableError, match="refused.*Nothing was changed") as failed:
+            faulty.records.put(name, "a")
+        assert not failed.value.maybe_applied
+        proxy("heal")
+        proxy("hold", "TO_CLIENT")
+        with pytest.raises(claviger.UnavailableError, match="perhaps") as failed:
+            faulty.records.put(name, "b")
+        assert failed.value.maybe_applied and until(lambda: client.records.get(name)).text == "b"
+
+
+def _survives(client, name, threads, server, fault):
+    with client.lock(name, ttl=120) as lease:
+        waiting = threads.submit(client.lock(name).acquire)
+        until(lambda: server.waiters(name))
+        fault()
+        client.records.put(name, "still held", guard=lease)
+        assert not waiting.done()
+    with waiting.result(LIMIT) as following:
+        assert following.token > lease.token
+
+
+def test_H5_a_holder_and_a_waiter_survive_a_restart(tmp_path, name, threads):
+    with Server(tmp_path) as server, claviger.connect(server.url, connect_timeout=LIMIT) as client:
+        _survives(client, name, threads, server, lambda: (server.kill(), server.start()))
+
+
+def test_H5_a_holder_and_a_waiter_survive_the_death_of_the_leader(tmp_path, name, threads):
+    with contextlib.ExitStack() as stack:
+        ports = {node: stack.enter_context(reserved_port()).getsockname()[1] for node in "abc"}
+        members = ",".join(f"{node}=127.0.0.1:{port}" for node, port in ports.items())
+        nodes = {
+            node: stack.enter_context(Server(tmp_path / node, "--node", node, "--cluster", members)) for node in ports
+        }
+
+        def leading():
+            status = command("cluster", "status", "--url", nodes["a"].native_url).stdout
+            return [nodes[line.split()[0]] for line in status.splitlines() if line.split()[2:3] == ["leads"]]
+
+        for node in nodes.values():
+            node.ready()
+        leader = until(leading)[0]
+        urls = [leader.url, *(node.url for node in nodes.values() if node is not leader)]
+        client = stack.enter_context(claviger.connect(urls, connect_timeout=LIMIT))
+        _survives(client, name, threads, leader, leader.kill)

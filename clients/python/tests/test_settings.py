@@ -1,0 +1,142 @@
+"""URLs, variables, TLS, passwords and wrong arguments."""
+
+import http.server
+import math
+import threading
+import traceback
+
+import claviger
+import pytest
+from servers import LIMIT, Server, command
+
+
+@pytest.mark.parametrize(
+    ("url", "servers"),
+    [
+        ("http://a:1, b:2/", "a:1, b:2"),
+        (["https://a", "https://[::1]:2"], "a:443, [::1]:2"),
+        ('\ufeff"claviger://a,b:7654?session-ttl=15s&connect-timeout=1m 30s"\r\n', "a:3145, b:3145"),
+        ("a", "a:3145"),
+    ],
+)
+def test_urls(url, servers):
+    assert repr(claviger.connect(url)) == f"<Client of {servers}>"
+
+
+@pytest.mark.parametrize(
+    ("url", "message"),
+    [
+        (None, "set CLAVIGER_URL"),
+        ("", "not a server"),
+        ("claviger://a:7000", "CLAVIGER_HTTP_PORT"),
+        ("http://a:70000", "from 1 to 65535"),
+        ("http://a,https://b", "same scheme"),
+        ("http://me:secret@a", "must not contain a user"),
+        ("http://a?password=secret", "not an option"),
+        ("http://a?tls=on", "Write https://"),
+        ("a?password-file=secret", "does not exist"),
+        ("dynamodb:locks", "only in Java"),
+    ],
+)
+def test_wrong_urls(url, message):
+    with pytest.raises(ValueError, match=message) as refused:
+        claviger.connect(url)
+    assert "secret" not in str(refused.value)
+
+
+@pytest.mark.parametrize(
+    ("argument", "value"),
+    [
+        *(("ttl", value) for value in ("30", True, math.nan, math.inf, 0, None, 604_801, 10**400)),
+        *(("name", value) for value in ("", b"a", None, "\ud800", "😀" * 32_769)),
+        *(("timeout", value) for value in (-1, False, math.nan)),
+        *(("capacity", value) for value in (0, 2.0, True)),
+        *(("permits", 2), ("mode", "shared"), ("at_least", "1m"), ("on_lost", 1)),
+    ],
+    ids=lambda value: ascii(value)[:12],
+)
+def test_a_wrong_argument_is_refused_by_name(client, argument, value):
+    with pytest.raises((TypeError, ValueError), match=f"^{argument} "):
+        client.lock(**{"name": "a", argument: value})
+
+
+def test_the_url_of_the_command_line(server, name, monkeypatch):
+    monkeypatch.setenv("CLAVIGER_URL", server.native_url)
+    monkeypatch.setenv("CLAVIGER_HTTP_PORT", str(server.port))
+    with claviger.connect() as client, client.lock(name):
+        assert not server.is_free(name)
+
+
+def test_tls_a_client_certificate_and_a_password(tmp_path, name, monkeypatch):
+    assert command("certs", "init", "--dir", str(tmp_path), "127.0.0.1").returncode == 0
+    (tmp_path / "secret").write_text("pä:ss\n", encoding="utf-8")
+    files = {
+        "tls-cert": "server.pem",
+        "tls-key": "server-key.pem",
+        "client-ca": "client.pem",
+        "password-file": "secret",
+    }
+    with Server(tmp_path, *(f"--{option}={tmp_path / file}" for option, file in files.items())) as server:
+        url = server.ready().url.replace("http", "https")
+
+        def lock(**settings):
+            with claviger.connect(url, **{"connect_timeout": LIMIT, **settings}) as client, client.lock(name) as lease:
+                return lease.token
+
+        for variable, file in {"CA": "ca.pem", "CERT": "client.pem", "KEY": "client-key.pem"}.items():
+            monkeypatch.setenv(f"CLAVIGER_TLS_{variable}", str(tmp_path / file))
+        monkeypatch.setenv("CLAVIGER_PASSWORD", "pä:ss\r")
+        assert lock()
+        monkeypatch.setenv("CLAVIGER_PASSWORD", "wrong-password")
+        for encoding in ("utf-8-sig", "utf-16"):
+            (tmp_path / "windows").write_bytes('"pä:ss" \r\nnotes\r\n'.encode(encoding))
+            assert lock(password_file=tmp_path / "windows")
+        with pytest.raises(claviger.AccessDeniedError) as denied:
+            lock()
+        assert "wrong-password" not in str(denied.value)
+        with pytest.raises(claviger.UnavailableError, match="not trusted"):
+            lock(tls=True)
+        with pytest.raises(claviger.UnavailableError, match="client certificate"):
+            lock(tls_ca=tmp_path / "ca.pem", connect_timeout=0.5)
+
+
+@pytest.fixture
+def stranger():
+    """Another HTTP server. It gives every call the same status, and quotes the call."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_PUT(self):
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            self.server.paths.append(self.path)
+            self.send_response(self.server.status)
+            self.send_header("Location", self.server.url + "/elsewhere")
+            self.end_headers()
+            self.wfile.write(f'{{"code": "odd", "message": "{self.path}"}}'.encode())
+
+        do_GET = do_DELETE = do_PUT
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as started:
+        started.url, started.paths, started.status = f"http://127.0.0.1:{started.server_port}", [], 200
+        threading.Thread(target=started.serve_forever, args=(0.01,)).start()
+        yield started
+        started.shutdown()
+
+
+@pytest.mark.parametrize("status", [200, 202, 307, 404, 429])
+def test_another_server_grants_nothing_and_no_error_shows_the_id(stranger, status):
+    stranger.status = status
+    with claviger.connect(stranger.url) as client:
+        with pytest.raises(claviger.RejectedError) as refused:
+            client.lock("a").acquire()
+        with pytest.raises(claviger.RejectedError):
+            client.records.get("a")
+    shown = "".join(traceback.format_exception(refused.type, refused.value, refused.tb))
+    assert stranger.paths[0].rpartition("/")[2] not in shown and "/elsewhere" not in stranger.paths
+
+
+def test_a_proxy_of_the_environment_gets_nothing(server, stranger, name, start):
+    proxies = dict.fromkeys(("http_proxy", "HTTP_PROXY", "all_proxy"), stranger.url)
+    holder = start(
+        "claviger.connect(sys.argv[1]).lock(sys.argv[2]).acquire()", server.url, name, no_proxy="", **proxies
+    )
+    assert holder.wait(LIMIT) == 0 and not stranger.paths
