@@ -22,6 +22,10 @@ final class CommonAnswers {
             case REVOKED -> REVOKED;
             case RELEASED -> RELEASED;
         };
-        return writer.add(LOST).add(lost.name()).add(TOKEN).add(lost.token()).add(reason);
+        return writer.add(LOST)
+                .add(NameText.write(lost.name()))
+                .add(TOKEN)
+                .add(lost.token())
+                .add(reason);
     }
 }

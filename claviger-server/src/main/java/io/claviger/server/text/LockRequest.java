@@ -21,8 +21,17 @@ record LockRequest(
 
     /** Reads and checks the parameters. The name is checked first, so its error comes first. */
     static LockRequest of(Request request) throws Refusal {
+        return of(request.name(), request);
+    }
+
+    /** Does the same in session mode, which takes every name. */
+    static LockRequest inSession(Request request) throws Refusal {
+        return of(NameText.read(request.bytes(Param.NAME)), request);
+    }
+
+    private static LockRequest of(String name, Request request) throws Refusal {
         return new LockRequest(
-                request.name(),
+                name,
                 request.nanos(Param.WAIT, 0),
                 request.nanos(Param.LEASE, 0),
                 request.count(Param.SIZE),

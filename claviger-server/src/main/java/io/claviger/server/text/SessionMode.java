@@ -165,7 +165,7 @@ final class SessionMode implements LineHandler {
 
     private void act(Request request, byte[] id) throws Refusal {
         switch (request.action()) {
-            case LOCK -> lock(LockRequest.of(request), id);
+            case LOCK -> lock(LockRequest.inSession(request), id);
             case RELEASE -> release(keyOf(request), id);
             case REFRESH -> refresh(keyOf(request), request.nanos(Param.LEASE, 0), id);
             case CANCEL -> cancel(id);
@@ -268,7 +268,11 @@ final class SessionMode implements LineHandler {
     }
 
     private void lost(Event.Lost lost) {
-        log.info("Lock lost ({}): Lock: '{}', client-id: '{}'", lost.reason(), lost.name(), LogText.of(label));
+        log.info(
+                "Lock lost ({}): Lock: '{}', client-id: '{}'",
+                lost.reason(),
+                LogText.of(lost.name()),
+                LogText.of(label));
         CommonAnswers.lost(connection.line(), lost).end();
         if (lost.reason() == LossReason.REVOKED) {
             giveBack(lost.key(), () -> {});
@@ -301,7 +305,7 @@ final class SessionMode implements LineHandler {
     void granted(Event.Granted granted, byte[] id) {
         stats.acquired.increment();
         if (log.isDebugEnabled()) {
-            log.debug("Lock granted: Lock: '{}', client-id: '{}'", granted.name(), LogText.of(label));
+            log.debug("Lock granted: Lock: '{}', client-id: '{}'", LogText.of(granted.name()), LogText.of(label));
         }
         LineWriter line = connection.line().add(OK).add(id);
         line.add(CommonAnswers.TOKEN)

@@ -1,5 +1,6 @@
 package io.claviger.server.text;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -38,7 +39,10 @@ class SessionModeTest {
         "'.server-shutdown,id:1', 'err,bad-action,id:1'",
         "'foo,id:1', 'err,bad-action,id:1'",
         "'lock,id:1', 'err,invalid lock name,id:1'",
-        "'lock,name:a b,id:1', 'err,invalid lock name,id:1'",
+        "'lock,name:100%,id:1', 'err,invalid lock name,id:1'",
+        "'lock,name:a%zz,id:1', 'err,invalid lock name,id:1'",
+        "'lock,name:a%FF,id:1', 'err,invalid lock name,id:1'",
+        "'lock,name:a\tb,id:1', 'err,invalid lock name,id:1'",
         "'lock,name:a,wait:x,id:1', 'err,invalid wait,id:1'",
         "'lock,name:a,lease:-1,id:1', 'err,invalid lease,id:1'",
         "'lock,name:a,size:0,id:1', 'err,invalid size,id:1'",
@@ -53,6 +57,22 @@ class SessionModeTest {
     void answersAndStaysOpen(String request, String answer) {
         assertThat(wire.ask(request)).isEqualTo(answer);
         assertThat(wire.ask(".ping,id:still here")).isEqualTo("pong,id:still here");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "invoices/42, invoices%2f42, invoices/42",
+        "a b+c:d, a%20b%2Bc:d, a%20b+c:d",
+        "%20a%2Cb%25%0A, %20a%2cb%25%0a, %20a%2Cb%25%0A",
+        "ñ😀%C2%A0, %C3%B1😀%C2%A0, ñ😀%C2%A0",
+    })
+    void everyNameIsTaken_andAnnouncedWithEscapes(String name, String sameName, String announced) {
+        assertThat(wire.send(("lock,id:1,lease:0.001,name:" + name + "\n").getBytes(UTF_8))
+                        .line())
+                .startsWith("ok,id:1,");
+        assertThat(wire.line()).startsWith("lost,name:" + announced + ",token:");
+        assertThat(wire.ask("lock,id:2,name:" + name)).startsWith("ok,id:2,");
+        assertThat(wire.ask("lock,id:3,name:" + sameName)).isEqualTo("not-granted,id:3");
     }
 
     @Test
