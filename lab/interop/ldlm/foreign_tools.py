@@ -28,6 +28,23 @@ expected-statuses = ["2xx", "400", "404", "409", "410", "412", "422", "423", "42
 '''
 
 
+# Shortens the waits of valid calls, and removes LDLM's, which have no limit.
+HOOKS = '''
+import schemathesis
+
+@schemathesis.hook
+def before_call(context, case, kwargs):
+    for fields, name in ((case.query, 'wait'), (case.body, 'wait_seconds')):
+        try:
+            if 0.01 < float(fields[name]) <= 30 and fields[name] is not True:
+                fields[name] = type(fields[name])(0.01)
+        except (TypeError, KeyError, ValueError, OverflowError):
+            pass
+    if case.path == '/v1/lock' and isinstance(case.body, dict):
+        case.body.pop('wait_timeout_seconds', None)
+'''
+
+
 def each_server(title):
     def register(function):
         for kind in SERVERS:
@@ -105,10 +122,13 @@ def check_locks_and_records(place):
 
 
 def run_schemathesis(place, server, folder, options):
+    with open(folder + '/hooks.py', 'w', encoding='ascii') as hooks:
+        hooks.write(HOOKS)
     tool = subprocess.run(
         [schemathesis(place.work), 'run', 'http://127.0.0.1:%d/openapi.json' % server.http, '--checks', 'all',
          '--generation-deterministic', '--phases', 'examples,coverage,fuzzing', '--no-color',
-         *options], capture_output=True, text=True, timeout=420, check=False, cwd=folder)
+         *options], capture_output=True, text=True, timeout=420, check=False, cwd=folder,
+        env={**os.environ, 'SCHEMATHESIS_HOOKS': 'hooks'})
     if tool.returncode != 0:
         raise AssertionError(tool.stdout[-8000:] + tool.stderr[-2000:])
     equal(server.program.process.poll(), None)
