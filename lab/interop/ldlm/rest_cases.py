@@ -225,12 +225,16 @@ def one_space(_, server):
         equal((wire.unlock(name, key).unlocked, client.unlock(name, other)['unlocked']), (True, True))
 
 
-@rest_case('no lock waits, whatever the request says')
-def never_waits(_, server):
+@rest_case('a lock waits for wait_timeout_seconds, but only at claviger serve')
+def waits(_, server):
     with Rest(server) as client, Rest(server) as other:
         name = fresh()
         client.lock(name)
         begun = time.monotonic()
+        if server.kind == 'serve':
+            late = other.lock(name, wait_timeout_seconds=1)
+            equal((late['locked'], late['error']['code']), (False, 'LockWaitTimeout'))
+            return
         late = other.lock(name, wait_timeout_seconds=20)
         assert time.monotonic() - begun < 8
         equal((late['locked'], 'error' in late), (False, False))

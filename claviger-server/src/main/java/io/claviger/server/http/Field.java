@@ -7,9 +7,11 @@ enum Field {
     NAME("name", "name", false),
     KEY("key", "key", false),
     SIZE("size", "size", true),
-    LOCK_TIMEOUT("lock_timeout_seconds", "lockTimeoutSeconds", true);
+    LOCK_TIMEOUT("lock_timeout_seconds", "lockTimeoutSeconds", true),
+    WAIT_TIMEOUT("wait_timeout_seconds", "waitTimeoutSeconds", true);
 
     static final Set<Field> OF_LOCK = Set.of(NAME, SIZE, LOCK_TIMEOUT);
+    static final Set<Field> OF_WAITING_LOCK = Set.of(NAME, SIZE, LOCK_TIMEOUT, WAIT_TIMEOUT);
     static final Set<Field> OF_UNLOCK = Set.of(NAME, KEY);
     static final Set<Field> OF_RENEW = Set.of(NAME, KEY, LOCK_TIMEOUT);
 

@@ -2,6 +2,7 @@ package io.claviger.server.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -46,7 +48,7 @@ final class RestApi {
     private final Bodies bodies;
     private final boolean console;
 
-    /** @param console whether the paths of {@link AdminApi} exist, which need no session */
+    /** @param console whether the paths of {@link AdminApi} exist, which need no session, and requests may wait */
     RestApi(RestSessions sessions, SessionCookie cookie, Backlog backlog, boolean console) {
         this.sessions = sessions;
         this.cookie = cookie;
@@ -63,7 +65,7 @@ final class RestApi {
         routes.before(this::findSession);
         routes.post("/session", this::openSession);
         routes.delete("/session", this::endSession);
-        routes.post("/v1/lock", engine(Field.OF_LOCK, RestApi::lock, JsonText::of));
+        routes.post("/v1/lock", endpoint(console ? Field.OF_WAITING_LOCK : Field.OF_LOCK, this::lock));
         routes.post("/v1/unlock", engine(Field.OF_UNLOCK, RestApi::unlock, JsonText::of));
         routes.post("/v1/renew", engine(Field.OF_RENEW, RestApi::renew, JsonText::of));
         // LDLM before version 1.2 calls renew by this name.
@@ -133,18 +135,24 @@ final class RestApi {
                 .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
     }
 
-    /** Locks if the lock is free, without waiting. As in LDLM, {@code wait_timeout_seconds} is ignored. */
-    private static Question<LockResponse> lock(JsonBody body) {
-        TryLockRequest.Builder request = TryLockRequest.newBuilder().setName(body.text(Field.NAME));
-        Integer size = body.number(Field.SIZE);
-        if (size != null) {
-            request.setSize(size);
+    /** Locks if the lock is free. With {@code wait_timeout_seconds}, which the original ignores, waits for it. */
+    private CompletableFuture<Answer> lock(Context context, RestSession session, JsonBody body) {
+        String name = body.text(Field.NAME);
+        int size = Objects.requireNonNullElse(body.number(Field.SIZE), 1);
+        int lease = Objects.requireNonNullElse(body.number(Field.LOCK_TIMEOUT), 0);
+        Integer wait = body.number(Field.WAIT_TIMEOUT);
+        if (wait != null) {
+            LockRequest.Builder request = LockRequest.newBuilder().setName(name).setSize(size);
+            request.setLockTimeoutSeconds(lease).setWaitTimeoutSeconds(wait);
+            return RestWait.lock(context, sessions, session, request.build());
         }
-        Integer lease = body.number(Field.LOCK_TIMEOUT);
-        if (lease != null) {
-            request.setLockTimeoutSeconds(lease);
-        }
-        return (session, reply) -> session.tryLock(request.build(), reply)::cancelled;
+        TryLockRequest request = TryLockRequest.newBuilder()
+                .setName(name)
+                .setSize(size)
+                .setLockTimeoutSeconds(lease)
+                .build();
+        Question<LockResponse> question = (ldlm, reply) -> ldlm.tryLock(request, reply)::cancelled;
+        return sessions.ask(session, question, JsonText::of, threads(context));
     }
 
     private static Question<UnlockResponse> unlock(JsonBody body) {
@@ -173,11 +181,21 @@ final class RestApi {
 
     /** Returns an endpoint that passes requests with the given fields to the engine. */
     private <T> Handler engine(Set<Field> fields, Function<JsonBody, Question<T>> question, Function<T, Answer> form) {
+        return endpoint(
+                fields,
+                (context, session, body) -> sessions.ask(session, question.apply(body), form, threads(context)));
+    }
+
+    /** Answers a request whose body has arrived. */
+    private interface Endpoint {
+        CompletableFuture<Answer> answer(Context context, RestSession session, JsonBody body);
+    }
+
+    private Handler endpoint(Set<Field> fields, Endpoint endpoint) {
         return context -> {
             RestSession session = Objects.requireNonNull(context.attribute(SESSION));
             context.future(() -> bodies.read(RequestFilter.jetty(context))
-                    .thenApply(utf8 -> question.apply(JsonBody.read(utf8, fields)))
-                    .thenCompose(asked -> sessions.ask(session, asked, form, threads(context)))
+                    .thenCompose(utf8 -> endpoint.answer(context, session, JsonBody.read(utf8, fields)))
                     .thenAccept(answer -> answer.answer(context)));
         };
     }

@@ -139,6 +139,20 @@ final class RestSessions {
      */
     <T> CompletableFuture<Answer> ask(
             RestSession session, Question<T> question, Function<T, Answer> form, Executor threads) {
+        Asked<T> asked = start(session, question);
+        asked.response().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
+        return answer(session, asked, form, threads);
+    }
+
+    /**
+     * A request that was passed to the engine.
+     *
+     * @param withdraw withdraws it, or gives its grant back. Any thread may run this
+     */
+    record Asked<T>(CompletableFuture<T> response, Runnable withdraw) {}
+
+    /** Passes a request to the engine, without a time limit. */
+    <T> Asked<T> start(RestSession session, Question<T> question) {
         CompletableFuture<T> response = new CompletableFuture<>();
         CompletableFuture<Runnable> withdrawal = new CompletableFuture<>();
         loop.run(() -> withdrawal.complete(question.ask(session.ldlm(), new LdlmReply<>() {
@@ -152,7 +166,13 @@ final class RestSessions {
                 response.completeExceptionally(new IllegalStateException(why));
             }
         })));
-        return response.orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS)
+        return new Asked<>(response, () -> withdrawal.thenAccept(loop::run));
+    }
+
+    /** Returns the answer to a request. If its outcome is unknown, the session ends. */
+    <T> CompletableFuture<Answer> answer(
+            RestSession session, Asked<T> asked, Function<T, Answer> form, Executor threads) {
+        return asked.response()
                 .handleAsync(
                         (answer, failure) -> {
                             if (session.isEnded()) {
@@ -163,7 +183,7 @@ final class RestSessions {
                             }
                             // Withdraw the request first, because the server may be configured to keep the locks of
                             // ended sessions.
-                            withdrawal.thenAccept(loop::run);
+                            asked.withdraw().run();
                             end(session);
                             return failure instanceof TimeoutException
                                     ? Answer.LATE
