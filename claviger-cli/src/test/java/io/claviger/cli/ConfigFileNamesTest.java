@@ -56,7 +56,7 @@ class ConfigFileNamesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"tls-cert", "tls-key", "client-ca", "node-ca", "password-file"})
+    @ValueSource(strings = {"tls-cert", "tls-key", "client-ca", "node-ca", "password-file", "access-file"})
     void theWorkingDirectoryCountsForAFileThatIsOnlyThere(String key) throws Exception {
         Path name = relative("file");
         assertStartsFrom(folder, key, name);

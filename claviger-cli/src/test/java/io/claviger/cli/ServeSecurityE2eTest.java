@@ -134,6 +134,7 @@ class ServeSecurityE2eTest {
                 "--tls-cert= --tls-key=x                   | --tls-cert '' is not a file name",
                 "--tls-cert=absent.pem --tls-key=absent    | TLS certificate file absent.pem: no such file",
                 "--password-file=absent                    | password file absent: no such file",
+                "--access-file=absent                      | access file absent: no such file",
                 "--password-file=/                         | password file /: is a directory",
                 "--password=                               | --password is invalid: the password is empty",
                 "--password=open-sesame --password-file=x  | --password cannot be combined with --password-file",

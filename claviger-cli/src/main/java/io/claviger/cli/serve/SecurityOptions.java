@@ -29,6 +29,9 @@ final class SecurityOptions {
     @Option(name = "--client-ca", label = "FILE", description = "clients must have a certificate from this CA")
     private Optional<Path> clientCa = Optional.empty();
 
+    @Option(name = "--access-file", label = "FILE", description = "identities and their roles; see claviger access")
+    private Optional<Path> accessFile = Optional.empty();
+
     @Option(name = "--insecure", description = "accept other hosts without encryption or password")
     boolean insecure;
 
@@ -48,6 +51,7 @@ final class SecurityOptions {
         certificate.ifPresent(file -> security.tls(file, key.orElseThrow()));
         clientCa.ifPresent(security::clientCa);
         passwordFile.ifPresent(security::passwordFile);
+        accessFile.ifPresent(security::accessFile);
         try {
             password.ifPresent(security::password);
         } catch (IllegalArgumentException e) {

@@ -54,7 +54,7 @@ public final class ServeCommand extends CliCommand {
     private static final int CANNOT_START = 1;
 
     private static final String REMEDY =
-            "--tls-cert and --tls-key, and --password-file or --client-ca. Or allow it with --insecure";
+            "--tls-cert and --tls-key, and --password-file, --access-file or --client-ca. Or allow it with --insecure";
 
     private static final Duration SHORTEST_IDLE = Duration.ofSeconds(1);
 
