@@ -184,6 +184,10 @@ public final class ClavigerServer implements AutoCloseable {
                 : advice;
     }
 
+    Guard guard() {
+        return guard;
+    }
+
     /** Returns the addresses of the open fronts. */
     public List<FrontAddress> fronts() {
         return service.fronts().stream()
