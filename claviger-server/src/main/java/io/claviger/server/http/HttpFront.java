@@ -134,7 +134,7 @@ public final class HttpFront implements Front {
         threads.setDaemon(true);
         javalin.jetty.threadPool = threads;
         javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors()));
-        new RequestFilter(guard.password(), console.isPresent()).register(javalin.routes);
+        new RequestFilter(guard, console.isPresent()).register(javalin.routes);
         if (ldlm.outage().isPresent()) {
             new OutageApi(() -> ldlm.outage().orElseThrow(), console).register(javalin.routes);
         }

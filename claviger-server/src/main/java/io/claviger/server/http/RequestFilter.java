@@ -1,5 +1,7 @@
 package io.claviger.server.http;
 
+import io.claviger.server.access.Caller;
+import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
@@ -9,9 +11,6 @@ import io.claviger.server.security.RelayedClients;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,33 +19,34 @@ import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Request;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses requests over the connection limit, requests of foreign web pages, and requests without the right password.
+ * Refuses requests over the connection limit, requests of foreign web pages, and requests without the right password
+ * or certificate. Finds the {@link Caller} of each other request, because clients may share a proxy's connection.
  * The pages are refused before the password is checked. Otherwise they could guess passwords through a user's browser.
  */
 final class RequestFilter {
     private static final Logger log = LoggerFactory.getLogger(RequestFilter.class);
 
-    private static final String BASIC = "Basic ";
     private static final String CROSS_SITE = "the call may come from a page of another site. Send no header Origin,"
             + " and use the host name localhost or set a password";
+    private static final String CALLER = "claviger.caller";
 
     private final Optional<PasswordCheck> password;
     private final CrossSite crossSite;
     private final boolean console;
+    private final boolean identities;
 
     /**
      * Creates a filter.
      *
-     * @param password checks passwords; empty if clients need none
      * @param console whether the paths of {@link AdminApi} exist
      */
-    RequestFilter(Optional<PasswordCheck> password, boolean console) {
-        this.password = password;
+    RequestFilter(Guard guard, boolean console) {
+        this.password = guard.password();
+        this.identities = guard.access().isPresent();
         this.crossSite = new CrossSite(password.isPresent());
         this.console = console;
     }
@@ -61,9 +61,12 @@ final class RequestFilter {
                         .refuse(context)));
         password.ifPresent(check -> routes.before(context -> {
             if (!console || !AdminApi.isPublic(context.path())) {
-                checkPassword(context, check);
+                identify(context, check);
             }
         }));
+        if (password.isEmpty()) {
+            routes.before(context -> context.attribute(CALLER, Caller.UNRESTRICTED));
+        }
     }
 
     /** A connection over the limit gets one answer. Probes pass, so that no supervisor ends a server that has clients. */
@@ -82,6 +85,11 @@ final class RequestFilter {
         return console && AdminApi.isProtected(context.path());
     }
 
+    /** Returns the caller of a request that has passed this filter. A path that needs no password has none. */
+    static Caller caller(Context context) {
+        return Objects.requireNonNull(context.attribute(CALLER), "the request has no caller");
+    }
+
     /** Returns Jetty's object for a request. */
     static Request jetty(Context context) {
         return ServletContextRequest.getServletContextRequest(context.req());
@@ -98,29 +106,47 @@ final class RequestFilter {
         return jetty(context).getConnectionMetaData();
     }
 
-    private void checkPassword(Context context, PasswordCheck check) {
-        byte[] attempt = password(context.header("Authorization"));
-        ConnectionMetaData connection = connection(context);
+    /** A header without the right password never falls through to the certificate. */
+    private void identify(Context context, PasswordCheck check) {
+        String header = context.header("Authorization");
+        if (header == null) {
+            check.byCertificate(Credentials.tlsSession(connection(context)))
+                    .ifPresentOrElse(caller -> accept(context, caller), () -> refuseUnauthorized(context));
+            return;
+        }
+        // LDLM's REST API refuses the scheme Bearer, and so does this one unless the server has identities.
+        byte[] attempt = Credentials.password(header, identities || isAdminPath(context));
         if (attempt == null) {
             refuseUnauthorized(context);
             return;
         }
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
-        Place place = Objects.requireNonNull(HttpConnections.placeOf(connection));
-        if (!place.isPasswordAccepted() || !check.isRight(attempt)) {
-            Judgement judgement = check.judge(connection.getRemoteSocketAddress(), attempt);
-            Executor later = CompletableFuture.delayedExecutor(
-                    judgement.delayNanos(), TimeUnit.NANOSECONDS, jetty(context).getContext());
-            context.future(() -> CompletableFuture.runAsync(
-                    () -> {
-                        if (judgement.verdict() == Verdict.RIGHT) {
-                            place.passwordAccepted();
-                        } else {
-                            refuse(context, judgement.verdict());
-                        }
-                    },
-                    later));
-        }
+        check.recognize(place(context), attempt)
+                .ifPresentOrElse(caller -> accept(context, caller), () -> judge(context, check, attempt));
+    }
+
+    private void judge(Context context, PasswordCheck check, byte[] attempt) {
+        Judgement judgement = check.judge(connection(context).getRemoteSocketAddress(), attempt);
+        Executor later = CompletableFuture.delayedExecutor(
+                judgement.delayNanos(), TimeUnit.NANOSECONDS, jetty(context).getContext());
+        context.future(() -> CompletableFuture.runAsync(
+                () -> {
+                    if (judgement.verdict() == Verdict.RIGHT) {
+                        accept(context, judgement.caller());
+                    } else {
+                        refuse(context, judgement.verdict());
+                    }
+                },
+                later));
+    }
+
+    private static void accept(Context context, Caller caller) {
+        place(context).identified(caller);
+        context.attribute(CALLER, caller);
+    }
+
+    private static Place place(Context context) {
+        return Objects.requireNonNull(HttpConnections.placeOf(connection(context)));
     }
 
     private void refuse(Context context, Verdict verdict) {
@@ -147,25 +173,5 @@ final class RequestFilter {
         context.status(401).header("WWW-Authenticate", "Basic realm=\"Restricted\"");
         context.res().setContentType(null);
         context.skipRemainingHandlers();
-    }
-
-    /**
-     * Returns the password from a header {@code Authorization: Basic …} (RFC 7617); null if there is none. Any user
-     * name is accepted.
-     */
-    private static byte @Nullable [] password(@Nullable String header) {
-        if (header == null || !header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
-            return null;
-        }
-        try {
-            byte[] pair =
-                    Base64.getDecoder().decode(header.substring(BASIC.length()).strip());
-            // ISO 8859-1 turns each byte into one character, so the positions stay the same.
-            String text = new String(pair, StandardCharsets.ISO_8859_1);
-            int colon = text.indexOf(':');
-            return colon < 0 ? null : Arrays.copyOfRange(pair, colon + 1, pair.length);
-        } catch (IllegalArgumentException notBase64) {
-            return null;
-        }
     }
 }
