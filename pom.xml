@@ -57,6 +57,7 @@
     <errorprone.options>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF</errorprone.options>
     <!-- Tests are many, and these checks take half of the time of compilation: -Pfull does them. -->
     <errorprone.options.of.tests>-Xlint:all,-processing,-serial</errorprone.options.of.tests>
+    <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
     <grpc.version>1.83.0</grpc.version>
     <gson.version>2.14.0</gson.version>
@@ -94,6 +95,7 @@
     <shedlock-test.version>6.6.1</shedlock-test.version>
     <quartz.version>2.5.2</quartz.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <snappy.version>1.1.10.5</snappy.version>
     <snakeyaml.version>3.0.1</snakeyaml.version>
     <spring-boot.version>4.2.0</spring-boot.version>
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->

@@ -1,13 +1,22 @@
 package io.claviger.lab;
 
 import java.io.IOException;
+import java.util.List;
 
 /** The processor time used so far by this JVM, by the measured server, and by all programs of the machine. */
 public record CpuUse(long clientNanos, long serverNanos, long machineNanos) {
 
     public static CpuUse now(long serverPid) throws IOException {
-        return new CpuUse(
-                ProcessCpu.of(ProcessHandle.current()), ProcessCpu.withChildren(serverPid), ProcessCpu.machine());
+        return now(List.of(serverPid));
+    }
+
+    /** Counts several processes as the server, such as the nodes of a cluster. */
+    public static CpuUse now(List<Long> serverPids) throws IOException {
+        long serverNanos = 0;
+        for (long pid : serverPids) {
+            serverNanos += ProcessCpu.withChildren(pid);
+        }
+        return new CpuUse(ProcessCpu.of(ProcessHandle.current()), serverNanos, ProcessCpu.machine());
     }
 
     public CpuUse since(CpuUse before) {

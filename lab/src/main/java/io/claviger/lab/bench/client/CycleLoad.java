@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CycleLoad {
     private static final String USAGE =
-            "CycleLoad service=claviger|redis|postgres|etcd|shedlock|registry at=URI-or-port [server-pid=N]\n"
+            "CycleLoad service=claviger|redis|postgres|etcd|zookeeper|shedlock|registry at=URI-or-port [server-pid=N,...]\n"
                     + "each line of the input: " + CycleTurn.USAGE;
 
     /** Timeout for a thread's last acquire and release. After that the run is given up. */
@@ -35,15 +36,15 @@ public final class CycleLoad {
     private final String serviceName;
     private final LockService service;
 
-    /** The process whose processor time is reported, including its children; 0 = none. */
-    private final long serverPid;
+    /** The processes whose processor time is reported, including their children; 0 = none. */
+    private final List<Long> serverPids;
 
     private final String run = Long.toString(System.currentTimeMillis(), 36);
 
-    private CycleLoad(String serviceName, LockService service, long serverPid) {
+    private CycleLoad(String serviceName, LockService service, List<Long> serverPids) {
         this.serviceName = serviceName;
         this.service = service;
-        this.serverPid = serverPid;
+        this.serverPids = serverPids;
     }
 
     /** Runs the measurements. The exit status is 1 if a thread failed or two threads held a lock at once, and 2 for wrong options. */
@@ -52,11 +53,13 @@ public final class CycleLoad {
             Arguments given = new Arguments(words);
             String name = given.text("service");
             String address = given.text("at");
-            long serverPid = given.number("server-pid", 0, 0, Integer.MAX_VALUE);
+            List<Long> serverPids = Stream.of(given.text("server-pid", "0").split(",", -1))
+                    .map(Long::valueOf)
+                    .toList();
             given.finish();
             return () -> {
                 try (LockService service = LockService.open(name, address)) {
-                    return new CycleLoad(name, service, serverPid).runTurns();
+                    return new CycleLoad(name, service, serverPids).runTurns();
                 }
             };
         });
@@ -96,9 +99,9 @@ public final class CycleLoad {
         threads.forEach(thread -> start(thread, window, ended, failure));
 
         sleepUntil(window.fromNanos());
-        CpuUse before = CpuUse.now(serverPid);
+        CpuUse before = CpuUse.now(serverPids);
         sleepUntil(window.toNanos());
-        CpuUse used = CpuUse.now(serverPid).since(before);
+        CpuUse used = CpuUse.now(serverPids).since(before);
         if (!ended.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException(ended.getCount() + " threads hang in acquire or release");
         }

@@ -24,21 +24,23 @@ interface LockService extends AutoCloseable {
     /**
      * Opens the service with the given name.
      *
-     * @param name {@code claviger}, {@code redis}, {@code postgres}, {@code etcd}, {@code shedlock} or {@code registry}
-     * @param address a URI for Claviger, a JDBC URL for the last two, a port on 127.0.0.1 for the others
+     * @param name {@code claviger}, {@code redis}, {@code postgres}, {@code etcd}, {@code zookeeper}, {@code shedlock} or {@code registry}
+     * @param address a URI for Claviger, a JDBC URL for PostgreSQL and the last two, a port on 127.0.0.1 for the others
      * @throws IllegalArgumentException if there is no such service
      */
     static LockService open(String name, String address) {
         return switch (name) {
             case "claviger" -> new ClavigerService(address);
             case "redis" -> new RedisService(Integer.parseInt(address));
-            case "postgres" -> new PostgresService(Integer.parseInt(address));
+            case "postgres" -> new PostgresService(address);
             case "etcd" -> new EtcdService(Integer.parseInt(address));
+            case "zookeeper" -> new ZooKeeperService(Integer.parseInt(address));
             case "shedlock" -> JdbcPeers.shedLock(address);
             case "registry" -> JdbcPeers.registry(address);
             default ->
                 throw new IllegalArgumentException(
-                        "service is claviger, redis, postgres, etcd, shedlock or registry, not '" + name + "'");
+                        "service is claviger, redis, postgres, etcd, zookeeper, shedlock or registry, not '" + name
+                                + "'");
         };
     }
 }

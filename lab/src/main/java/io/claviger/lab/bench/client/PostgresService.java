@@ -9,18 +9,18 @@ import java.sql.SQLException;
 /** PostgreSQL's session-level advisory locks. Each thread has a connection, and so a server process, of its own. */
 final class PostgresService implements LockService {
     /** The server prepares statements on their first use, so warm-up and measurement run the same code. */
-    private static final String URL = "jdbc:postgresql://127.0.0.1:%d/postgres?prepareThreshold=1";
+    private static final String PREPARE_AT_ONCE = "prepareThreshold=1";
 
     private final String url;
 
-    PostgresService(int port) {
-        url = URL.formatted(port);
+    PostgresService(String url) {
+        this.url = url + (url.contains("?") ? "&" : "?") + PREPARE_AT_ONCE;
     }
 
     @Override
     public ThreadLock open(String name) {
         try {
-            return new Held(DriverManager.getConnection(url, "postgres", ""), name);
+            return new Held(DriverManager.getConnection(url), name);
         } catch (SQLException failed) {
             throw new IllegalStateException(failed);
         }

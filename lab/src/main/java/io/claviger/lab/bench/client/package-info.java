@@ -1,4 +1,4 @@
-/** Benchmarks of the Java client, and of locks on Redis and PostgreSQL for comparison. */
+/** Benchmarks of the Java client, and of locks on Redis, PostgreSQL, etcd and ZooKeeper for comparison. */
 @NullMarked
 package io.claviger.lab.bench.client;
 
