@@ -1,0 +1,128 @@
+"""Starts, watches and ends the processes of lab/bench/peers."""
+
+from __future__ import annotations
+
+import os
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import TypeVar
+
+ROOT = Path(__file__).resolve().parents[2]
+START_SECONDS = 120
+END_SECONDS = 20
+T = TypeVar("T")
+
+
+class Failure(Exception):
+    pass
+
+
+def shell(script: str, **variables: str) -> str:
+    """Runs commands with the functions of the shell scripts in this folder, and returns their output."""
+    command = ["bash", "-c", f". lab/bench/common.sh; . lab/bench/programs.sh; {script}"]
+    done = subprocess.run(command, cwd=ROOT, env={**os.environ, **variables}, stdout=subprocess.PIPE, text=True)
+    if done.returncode:
+        raise Failure(f"'{script.split(';')[0]}' failed, see above")
+    return done.stdout.rstrip("\n")
+
+
+def free_ports(count: int) -> list[int]:
+    with ExitStack() as stack:
+        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
+        return [each.getsockname()[1] for each in sockets]
+
+
+def resident_mb(pids: Sequence[int]) -> float:
+    """The resident memory of processes, and what their children have beyond the pages that they share."""
+
+    def kilobytes(file: str, key: str) -> int:
+        with suppress(OSError):  # The process may have ended.
+            return sum(int(line.split()[1]) for line in Path(file).read_text().splitlines() if line.startswith(key))
+        return 0
+
+    total = 0
+    for pid in pids:
+        total += kilobytes(f"/proc/{pid}/status", "VmRSS:")
+        with suppress(OSError):
+            for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+                total += kilobytes(f"/proc/{child}/smaps_rollup", "Private_Dirty:")
+    return round(total / 1024, 1)
+
+
+class Processes:
+    """The processes of one setting. They end with the block, the last one first, and in order, so that profiles get written."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.started: dict[str, subprocess.Popen[bytes]] = {}
+        self.endings = ExitStack()
+
+    def __enter__(self) -> Processes:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        # A second Ctrl-C must not leave servers behind.
+        before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT, signal.SIGTERM, signal.SIGHUP})
+        try:
+            self.endings.close()
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, before)
+
+    def log(self, name: str) -> Path:
+        return self.folder / f"{name}.log"
+
+    def start(
+        self, name: str, command: Sequence[object], variables: Mapping[str, str] | None = None, piped: bool = False
+    ) -> subprocess.Popen[bytes]:
+        """Starts a process, which also ends if this program is killed. Its output goes to its log, unless it is piped."""
+        with self.log(name).open("wb") as log:
+            process = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "TERM", *map(str, command)],
+                cwd=ROOT,
+                env={**without_claviger_settings(), **(variables or {})},
+                bufsize=0,
+                stdin=subprocess.PIPE if piped else subprocess.DEVNULL,
+                stdout=subprocess.PIPE if piped else log,
+                stderr=None if piped else log,
+            )
+        self.started[name] = process
+        self.endings.callback(end, process)
+        return process
+
+    def check(self) -> None:
+        for name, process in self.started.items():
+            if process.poll() is not None:
+                raise Failure(f"{name} ended with status {process.returncode}\n{self.last_lines(name)}")
+
+    def last_lines(self, name: str) -> str:
+        return "\n".join(self.log(name).read_text(errors="replace").splitlines()[-15:])
+
+    def wait_for(self, what: str, probe: Callable[[], T | None]) -> T:
+        """Repeats a probe until it has a result."""
+        deadline = time.monotonic() + START_SECONDS
+        while time.monotonic() < deadline:
+            self.check()
+            with suppress(ConnectionError, socket.timeout):
+                if result := probe():
+                    return result
+            time.sleep(0.1)
+        raise Failure(f"waited {START_SECONDS} s for {what}\n{self.last_lines(list(self.started)[-1])}")
+
+
+def without_claviger_settings() -> dict[str, str]:
+    """The caller's settings for a server of their own must not change a measured one."""
+    return {name: value for name, value in os.environ.items() if not name.startswith(("CLAVIGER_", "LDLM_", "ETCD_"))}
+
+
+def end(process: subprocess.Popen[bytes]) -> None:
+    process.terminate()
+    try:
+        process.wait(END_SECONDS)
+    except subprocess.TimeoutExpired:
+        process.kill()
+        process.wait()

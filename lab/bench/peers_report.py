@@ -1,0 +1,77 @@
+"""The tables of lab/bench/peers."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from statistics import median
+from typing import Any
+
+from peers_settings import Row
+
+Turn = dict[str, Any]
+Results = dict[Row, dict[str, list[Turn]]]
+COLUMNS = {
+    "acquire p50 us": "acquire_p50_us",
+    "p99 us": "acquire_p99_us",
+    "client CPU us": "client_cpu_us_per_cycle",
+    "server CPU us": "server_cpu_us_per_cycle",
+    "client MB": "client_mb",
+    "server MB": "server_mb",
+    "other CPU": "foreign_cpu",
+}
+
+
+def number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.1f}" if value >= 10 else f"{value:.2f}"
+
+
+def middle(turns: list[Turn], key: str) -> str:
+    values = [turn[key] for turn in turns if turn.get(key) is not None]
+    return number(median(values)) if values else "-"
+
+
+def spread(values: Sequence[float]) -> str:
+    return f"{number(median(values))} [{number(min(values))}..{number(max(values))}]" if values else "-"
+
+
+def rate_of(row: Row) -> str:
+    """On one name, a thread that takes the lock again before a rival has asked for it is no achievement."""
+    return "handoffs_per_s" if row.names == "one" and row.threads > 1 else "cycles_per_s"
+
+
+def ratios(ours: list[Turn], theirs: list[Turn], key: str) -> list[float]:
+    """The ratio of each round in which either side got anything done."""
+    return [a[key] / b[key] if b[key] else math.inf for a, b in zip(ours, theirs) if a[key] or b[key]]
+
+
+def table(lines: list[list[str]]) -> str:
+    widths = [max(map(len, column)) for column in zip(*lines)]
+    return "\n".join("  ".join(cell.ljust(width) for cell, width in zip(line, widths)).rstrip() for line in lines)
+
+
+def details(results: Results) -> str:
+    lines = [["row", "service", "cycles/s", "hand-offs/s", *COLUMNS]]
+    for row, services in results.items():
+        for name, turns in services.items():
+            rates = [spread([turn["cycles_per_s"] for turn in turns]), middle(turns, "handoffs_per_s")]
+            lines.append([str(row), name, *rates, *(middle(turns, key) for key in COLUMNS.values())])
+    return f"\n{table(lines)}\nMedians. CPU time is for a cycle; other CPU is the share of the machine that other programs used.\n"
+
+
+def summary(results: Results, idle: dict[str, float]) -> str:
+    lines = [["row", "claviger/s", "peer", "peer/s", "claviger / peer: median [min..max] of the rounds"]]
+    for row, services in results.items():
+        key, ours = rate_of(row), services["claviger"]
+        rivals = [
+            [name, middle(turns, key), spread(ratios(ours, turns, key))] for name, turns in services.items() if name != "claviger"
+        ]
+        lines += [[str(row), middle(ours, key), *rival] for rival in rivals or [["-", "-", "-"]]]
+    text = ["", table(lines)] if results else []
+    shared = [turn for row, services in results.items() if row.names == "one" for turns in services.values() for turn in turns]
+    if shared:
+        violations = sum(turn["violations"] for turn in shared)
+        text.append(f"On one name, the rates are hand-offs to a waiting thread. Two holders at once: {violations} times.")
+    if idle:
+        text.append("resident memory of an idle durable server: " + ", ".join(f"{name} {mb:.0f} MB" for name, mb in idle.items()))
+    return "\n".join(text)

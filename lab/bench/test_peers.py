@@ -1,0 +1,56 @@
+"""Tests of the settings and the tables of lab/bench/peers. They start no server."""
+
+import math
+import unittest
+
+import peers_report as report
+from peers_settings import Row, Settings, WrongSetting
+
+
+def turns(key, *rates):
+    return [{"cycles_per_s": 1000, "violations": 0, key: rate} for rate in rates]
+
+
+class SettingsTest(unittest.TestCase):
+    def test_a_beginning_selects_its_rows_once(self):
+        settings = Settings({"WHAT": "memory:own:4 memory:own"})
+        self.assertEqual([row.threads for row in settings.rows], [4, 1, 16, 64])
+        self.assertEqual(settings.peers, ["redis"])
+        self.assertFalse(settings.idle)
+
+    def test_only_named_peers_are_required(self):
+        self.assertFalse(Settings({"WHAT": "memory", "PEERS": ""}).peers_are_required)
+        self.assertTrue(Settings({"WHAT": "memory", "PEERS": "redis"}).peers_are_required)
+        self.assertEqual(Settings({"WHAT": "memory", "PEERS": "none"}).peers, [])
+
+    def test_a_wrong_setting_is_named(self):
+        wrong = {
+            "WHAT": ["own:4", "memory:4", "memory:own:0", "memory:own:", "memory:one:65", "idle:own", "memory,durable"],
+            "PEERS": ["consul", "none redis"],
+            "ROUNDS": ["0", "-1", "1.5", "ten", "9" * 5000],
+            "MEASURE": ["1", "500ms"],
+            "WARMUP": ["10s"],
+            "BUSY": ["yes"],
+            "DIST": ["/"],
+            "BASE": [__file__],
+            "DATA": [__file__],
+        }
+        for name, values in wrong.items():
+            for value in values:
+                with self.subTest(name=name, value=value[:20]), self.assertRaisesRegex(WrongSetting, f"^{name} "):
+                    Settings({"WHAT": "memory", name: value})
+
+
+class ReportTest(unittest.TestCase):
+    def test_the_ratio_is_the_median_of_the_rounds_and_not_of_the_medians(self):
+        key = "cycles_per_s"
+        services = {"claviger": turns(key, 10, 40, 90), "redis": turns(key, 20, 10, 30)}
+        self.assertIn("3.00 [0.50..4.00]", report.summary({Row("memory", "own", 4): services}, {}))
+
+    def test_one_name_counts_hand_offs(self):
+        key = "handoffs_per_s"
+        services = {"claviger": turns(key, 30), "postgres": turns(key, 20)}
+        self.assertIn("1.50 [1.50..1.50]", report.summary({Row("memory", "one", 4): services}, {}))
+
+    def test_a_stall_of_either_side_stays_in_the_ratios(self):
+        self.assertEqual(report.ratios(turns("k", 0, 5, 0), turns("k", 5, 0, 0), "k"), [0, math.inf])
