@@ -1,5 +1,6 @@
 package io.claviger.cli.options;
 
+import io.claviger.internal.Typos;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -47,6 +48,9 @@ final class Advice {
             --tls-key: key client-key key-file
             --tls: ssl
             --label: name client-id
+            --allow: role roles grant permission
+            --access-file: f file acl
+            --new-password: rotate password
             --days: validity expiry expires
             """;
 
@@ -64,6 +68,7 @@ final class Advice {
             top: watch monitor
             backup: snapshot dump save
             doctor: check
+            access: acl auth user users role roles permissions
             cluster status: member members nodes
             kv put: put set setex
             kv get: get
@@ -75,8 +80,9 @@ final class Advice {
             cas: setnx txn
             delete: del rm remove unlink drop
             list: ls keys scan
-            add: join
-            remove: leave rm del delete force-leave
+            add: join create new grant allow
+            remove: leave rm del delete force-leave revoke
+            check: can-i test
             init: create generate new
             renew: rotate
             create: init new

@@ -3,6 +3,7 @@ package io.claviger.cli.options;
 import io.claviger.cli.options.OptionSources.Value;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.Typos;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.claviger.cli.options;
 
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.Typos;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

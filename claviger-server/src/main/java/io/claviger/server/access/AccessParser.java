@@ -1,6 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.Typos;
 import io.claviger.server.access.AccessYaml.Entry;
 import io.claviger.server.access.AccessYaml.Item;
 import io.claviger.server.access.Identity.Credentials;
@@ -20,6 +21,7 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
 final class AccessParser {
     private static final Pattern HASH = Pattern.compile(AccessRules.HASH_PREFIX + "[0-9a-f]{64}");
     private static final String EMPTY_PASSWORD = AccessRules.hash("");
+    private static final List<String> FIELDS = List.of("passwords", "certificates", "users", "limits", "allow");
 
     private final AccessYaml yaml;
     private final boolean clientCa;
@@ -54,7 +56,7 @@ final class AccessParser {
         List<String> users = List.of();
         List<Permission> permissions = List.of();
         Limits limits = Limits.NONE;
-        String fields = "passwords, certificates, users, limits and allow";
+        String fields = String.join(", ", FIELDS);
         String expected = "expected the fields of the identity " + name + ", indented. The fields are " + fields;
         for (Entry field : yaml.entries(yaml.value(entry), "field", expected)) {
             switch (field.key()) {
@@ -63,7 +65,11 @@ final class AccessParser {
                 case "users" -> users = names(field, "user");
                 case "limits" -> limits = limits(field);
                 case "allow" -> permissions = permissions(field);
-                default -> throw yaml.bad(field.line(), "unknown field " + StrayCharacters.quoted(field.key()) + ". The fields are " + fields);
+                default ->
+                    throw yaml.bad(
+                            field.line(),
+                            "unknown field " + StrayCharacters.quoted(field.key()) + "."
+                                    + Typos.question(FIELDS, field.key()) + " The fields are " + fields);
             }
         }
         return new Identity(name, new Credentials(passwords, certificates, users), permissions, limits);

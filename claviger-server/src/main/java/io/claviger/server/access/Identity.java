@@ -1,6 +1,7 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.Typos;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,26 +47,25 @@ public final class Identity {
             users = List.copyOf(users);
         }
 
-    /**
-     * Returns a name if it can match a client as it is written.
-     *
-     * @param kind {@code certificate} or {@code user}
-     * @throws IllegalArgumentException otherwise
-     */
-    public static String checkName(String kind, String name) {
-        String subject = "the " + kind + " " + StrayCharacters.quoted(name);
-        StrayCharacters.describe(name).ifPresent(stray -> {
-            throw new IllegalArgumentException(subject + " " + stray + ". Write only the name");
-        });
-        if (name.isEmpty() || name.chars().anyMatch(c -> c == '*' || c == ',' || Character.isISOControl(c))) {
-            throw new IllegalArgumentException(subject + " is not one exact name. List each name, as in [a, b]");
+        /**
+         * Returns a name if it can match a client as it is written.
+         *
+         * @param kind {@code certificate} or {@code user}
+         * @throws IllegalArgumentException otherwise
+         */
+        public static String checkName(String kind, String name) {
+            String subject = "the " + kind + " " + StrayCharacters.quoted(name);
+            StrayCharacters.describe(name).ifPresent(stray -> {
+                throw new IllegalArgumentException(subject + " " + stray + ". Write only the name");
+            });
+            if (name.isEmpty() || name.chars().anyMatch(c -> c == '*' || c == ',' || Character.isISOControl(c))) {
+                throw new IllegalArgumentException(subject + " is not one exact name. List each name, as in [a, b]");
+            }
+            if (name.matches("(?i)(CN=|DNS:|URI:).*")) {
+                throw new IllegalArgumentException(subject + " begins with its type. Write only the name");
+            }
+            return name;
         }
-        if (name.matches("(?i)(CN=|DNS:|URI:).*")) {
-            throw new IllegalArgumentException(subject + " begins with its type. Write only the name");
-        }
-        return name;
-    }
-
     }
 
     /** The most that an identity may have at once. Each limit is at least 1, or {@link #UNLIMITED}. */
@@ -93,15 +93,19 @@ public final class Identity {
          */
         public Limits with(String name, String text) {
             if (!NAMES.contains(name)) {
-                throw new IllegalArgumentException("unknown limit " + StrayCharacters.quoted(name)
-                        + ". The limits are sessions, claims and record-bytes");
+                throw new IllegalArgumentException("unknown limit " + StrayCharacters.quoted(name) + "."
+                        + Typos.question(NAMES, name) + " The limits are sessions, claims and record-bytes");
             }
             boolean isSize = name.equals(RECORD_BYTES);
             Matcher amount = AMOUNT.matcher(StrayCharacters.trim(text));
-            int unit = !amount.matches() ? -1 : amount.group(2).isEmpty() ? 0 : isSize ? UNITS.indexOf(amount.group(2)) : -1;
+            int unit = !amount.matches()
+                    ? -1
+                    : amount.group(2).isEmpty() ? 0 : isSize ? UNITS.indexOf(amount.group(2)) : -1;
             if (unit < 0 || Long.parseLong(amount.group(1)) > UNLIMITED >> (10 * unit)) {
                 throw new IllegalArgumentException(name + " must be "
-                        + (isSize ? "a size in B, KiB, MiB or GiB, such as 16MiB" : "a whole number from 1, such as 200")
+                        + (isSize
+                                ? "a size in B, KiB, MiB or GiB, such as 16MiB"
+                                : "a whole number from 1, such as 200")
                         + ". For no limit, leave it out");
             }
             long value = Long.parseLong(amount.group(1)) << (10 * unit);
@@ -124,7 +128,8 @@ public final class Identity {
 
         /** Returns the value of a limit as the file writes it, such as {@code 16MiB}. */
         public static String text(String name, long value) {
-            int unit = name.equals(RECORD_BYTES) ? Math.min(Long.numberOfTrailingZeros(value) / 10, UNITS.size() - 1) : 0;
+            int unit =
+                    name.equals(RECORD_BYTES) ? Math.min(Long.numberOfTrailingZeros(value) / 10, UNITS.size() - 1) : 0;
             return (value >> (10 * unit)) + (unit == 0 ? "" : UNITS.get(unit));
         }
     }

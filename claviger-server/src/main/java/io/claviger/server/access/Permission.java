@@ -1,6 +1,8 @@
 package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.Typos;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -50,8 +52,9 @@ public record Permission(String pattern, Set<Role> roles, int line) {
      */
     public static Role role(String word) {
         return Role.of(StrayCharacters.trim(word))
-                .orElseThrow(() ->
-                        new IllegalArgumentException("unknown role " + StrayCharacters.quoted(word) + ". " + ROLES));
+                .orElseThrow(() -> new IllegalArgumentException("unknown role " + StrayCharacters.quoted(word) + "."
+                        + Typos.question(
+                                Arrays.stream(Role.values()).map(Role::word).toList(), word) + " " + ROLES));
     }
 
     private static void checkPattern(String pattern) {

@@ -59,7 +59,8 @@ class AccessRulesTest {
                 CLEAN.replace("\"billing/*\"", "billing/*").replace("[read]", "read"),
                 CLEAN.replace("[lock, write]", "Lock, WRITE").replace("16MiB", "16 MiB"),
                 CLEAN.replace("[" + HASH + "]", HASH.toUpperCase(java.util.Locale.ROOT)),
-                CLEAN.replace("[lock, write]", "\n      - write\n      - lock").replace("[" + HASH + "]", "\n  - " + HASH),
+                CLEAN.replace("[lock, write]", "\n      - write\n      - lock")
+                        .replace("[" + HASH + "]", "\n  - " + HASH),
                 CLEAN.replace("[" + HASH + "]", "[\n    " + HASH + ", # first\n  ]"),
                 CLEAN.replace("mode\": [read]", "mode\": &see [read]").replace("\"*\": [read]", "\"*\": *see"),
                 """
@@ -76,7 +77,9 @@ class AccessRulesTest {
 
     static String meaning(AccessRules rules) {
         return rules.identities().stream()
-                .map(each -> each.name() + each.credentials() + each.limits()
+                .map(each -> each.name()
+                        + each.credentials()
+                        + each.limits()
                         + each.permissions().stream()
                                 .map(permission -> permission.pattern() + permission.roles())
                                 .toList())
@@ -93,7 +96,8 @@ class AccessRulesTest {
         assertThat(rules.byPassword(HASH.getBytes(UTF_8))).isEmpty();
         assertThat(rules.byUser("Billing")).isEmpty();
         assertThat(billing.limits()).isEqualTo(new Limits(200, Limits.UNLIMITED, 16 << 20));
-        assertThat(billing.permissionFor(Role.READ, "billing/1").orElseThrow().line()).isEqualTo(7);
+        assertThat(billing.permissionFor(Role.READ, "billing/1").orElseThrow().line())
+                .isEqualTo(7);
         assertThat(billing.may(Role.LOCK, "config/mode")).isFalse();
         assertThat(billing.may(Role.READ, "config/mode2")).isFalse();
         assertThat(billing.may(Role.ADMIN, "billing/1")).isFalse();
@@ -104,7 +108,8 @@ class AccessRulesTest {
     @Test
     void theSharedPasswordIsAnAdministratorUnlessItHasAnEntry() throws Exception {
         assertThat(parse("{}").shared().mayAll(Role.ADMIN)).isTrue();
-        assertThat(parse("shared: {allow: {'*': read}}").shared().mayAll(Role.LOCK)).isFalse();
+        assertThat(parse("shared: {allow: {'*': read}}").shared().mayAll(Role.LOCK))
+                .isFalse();
     }
 
     @Test
@@ -124,7 +129,8 @@ class AccessRulesTest {
             for (int i = 0; i < 50; i++) {
                 String name = word.apply(6);
                 Role role = Role.values()[i % 4];
-                assertThat(identity.may(role, name)).isEqualTo(identity.permissionFor(role, name).isPresent());
+                assertThat(identity.may(role, name))
+                        .isEqualTo(identity.permissionFor(role, name).isPresent());
             }
         }
     }
@@ -153,13 +159,15 @@ class AccessRulesTest {
     }
 
     private static String lines(int count, String format) {
-        return IntStream.range(0, count).mapToObj(i -> format.replace("#", "" + i)).collect(joining());
+        return IntStream.range(0, count)
+                .mapToObj(i -> format.replace("#", "" + i))
+                .collect(joining());
     }
 
     static Stream<Arguments> badFiles() {
         return Stream.of(
-                arguments(CLEAN.replace("users", "user"), "line 4: unknown field 'user'"),
-                arguments(CLEAN.replace("write", "wirte"), "line 7: unknown role 'wirte'"),
+                arguments(CLEAN.replace("users", "user"), "line 4: unknown field 'user'. Did you mean users?"),
+                arguments(CLEAN.replace("write", "wirte"), "line 7: unknown role 'wirte'. Did you mean write?"),
                 arguments(CLEAN.replace("[lock, write]", "\n    - lock\n    - all"), "line 9: unknown role 'all'"),
                 arguments(CLEAN.replace("lock, write", "lock write"), "line 7: unknown role 'lock write'"),
                 arguments(CLEAN.replace("write", "lock"), "line 7: the role lock appears twice"),
@@ -170,7 +178,8 @@ class AccessRulesTest {
                 arguments(CLEAN + "  certificates: BILLING.example.org", "line 11: this certificate is also in line 3"),
                 arguments(CLEAN + "'billing': {}", "line 11: the identity 'billing' is also in line 1"),
                 arguments(CLEAN + "  allow: {}", "line 11: the field 'allow' is also in line 10"),
-                arguments(CLEAN.replace("config/mode", "billing/*"), "line 8: the pattern 'billing/*' is also in line 7"),
+                arguments(
+                        CLEAN.replace("config/mode", "billing/*"), "line 8: the pattern 'billing/*' is also in line 7"),
                 arguments(CLEAN.replace("billing/*", "*/42"), "line 7: the pattern '*/42' has a * before its end"),
                 arguments(CLEAN.replace("billing/*", "billing/**"), "line 7: the pattern 'billing/**' has a * before"),
                 arguments(CLEAN.replace("billing/*", "!hr/*"), "line 7: the pattern '!hr/*' begins with !"),
@@ -190,7 +199,9 @@ class AccessRulesTest {
                 arguments(CLEAN.replace("billing.example", "'*.example").replace(".org", ".org'"), "is not one exact"),
                 arguments(CLEAN.replace("billing.example", "CN=billing.example"), "begins with its type"),
                 arguments(CLEAN.replace("[billing]", "a, b"), "line 4: the user 'a, b' is not one exact name"),
-                arguments(CLEAN.replace("sessions", "session"), "line 5: unknown limit 'session'"),
+                arguments(
+                        CLEAN.replace("sessions", "session"),
+                        "line 5: unknown limit 'session'. Did you mean sessions?"),
                 arguments(CLEAN.replace("200", "0"), "line 5: sessions must be a whole number from 1"),
                 arguments(CLEAN.replace("200", "0200"), "line 5: sessions must be"),
                 arguments(CLEAN.replace("200", "2KiB"), "line 5: sessions must be"),
@@ -232,7 +243,8 @@ class AccessRulesTest {
     @Test
     void aFileAtItsLimitsIsRead() throws Exception {
         String text = "first:\n allow: &all\n" + lines(100, "  p#: lock\n") + lines(999, "t#: {allow: *all}\n");
-        assertThat(parse(text).byName("t998").orElseThrow().may(Role.LOCK, "p99")).isTrue();
+        assertThat(parse(text).byName("t998").orElseThrow().may(Role.LOCK, "p99"))
+                .isTrue();
     }
 
     @Test

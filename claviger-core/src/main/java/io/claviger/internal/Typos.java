@@ -1,11 +1,11 @@
-package io.claviger.cli.options;
+package io.claviger.internal;
 
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
 /** Finds the word that a user probably meant. */
-final class Typos {
+public final class Typos {
     /** A word is suggested only if it differs in at most this many letters. */
     private static final int MOST = 2;
 
@@ -15,11 +15,16 @@ final class Typos {
     private Typos() {}
 
     /** Returns the known word that is most like the typed one; empty if none is similar. */
-    static Optional<String> nearest(Collection<String> known, String typed) {
+    public static Optional<String> nearest(Collection<String> known, String typed) {
         return known.stream()
                 .filter(word ->
                         distance(word, typed) <= Math.min(typed.length() <= SHORT ? 1 : MOST, typed.length() - 1))
                 .min(Comparator.comparingInt(word -> distance(word, typed)));
+    }
+
+    /** Returns a question to follow a sentence, such as {@code " Did you mean lock?"}; empty if no word is similar. */
+    public static String question(Collection<String> known, String typed) {
+        return nearest(known, typed).map(word -> " Did you mean " + word + "?").orElse("");
     }
 
     /** Returns the number of letters to insert, remove, replace or swap with a neighbour to turn one text into the other. */
