@@ -1,5 +1,6 @@
 package io.claviger.cli;
 
+import io.claviger.cli.access.AccessCommand;
 import io.claviger.cli.admin.HistoryCommand;
 import io.claviger.cli.admin.LsCommand;
 import io.claviger.cli.admin.SessionsCommand;
@@ -84,6 +85,7 @@ final class ClavigerCommand extends GroupCommand {
             Map.entry("bench", BenchCommand.class),
             Map.entry("cluster", ClusterCommand.class),
             Map.entry("certs", CertsCommand.class),
+            Map.entry("access", AccessCommand.class),
             Map.entry("doctor", DoctorCommand.class),
             Map.entry("backup", BackupCommand.class),
             Map.entry("restore", RestoreCommand.class),

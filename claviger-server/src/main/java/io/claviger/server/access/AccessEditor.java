@@ -1,6 +1,7 @@
 package io.claviger.server.access;
 
 import com.google.gson.JsonPrimitive;
+import io.claviger.internal.StrayCharacters;
 import io.claviger.server.access.AccessYaml.Entry;
 import io.claviger.server.access.Identity.Credentials;
 import io.claviger.server.access.Identity.Limits;
@@ -11,7 +12,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -21,6 +24,7 @@ import java.util.stream.Collectors;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
@@ -66,6 +70,11 @@ public final class AccessEditor {
         return (mark + text).getBytes(charset);
     }
 
+    /** Returns the identities with all changes so far. */
+    public List<Identity> identities() {
+        return identities;
+    }
+
     /** Returns an identity with all changes so far. */
     public Optional<Identity> identity(String name) {
         return identities.stream().filter(each -> each.name().equals(name)).findAny();
@@ -101,22 +110,58 @@ public final class AccessEditor {
 
     /** Removes an identity, which must exist. */
     public void remove(String name) throws BadSecurityFileException {
-        change(name, without(List.of(name)), facts -> facts.removeIf(fact -> fact.get(0).equals(name)));
+        change(
+                name,
+                without(List.of(name)),
+                facts -> facts.removeIf(fact -> fact.get(0).equals(name)));
     }
 
-    /** Removes a pattern, which the identity must have. */
-    public void removePattern(String name, String pattern) throws BadSecurityFileException {
-        List<String> path = List.of(name, "allow", pattern);
-        change(name, without(path), facts -> facts.removeIf(fact -> startsWith(fact, path)));
-    }
-
-    /** Removes all passwords of an identity but the last one. */
-    public void removeOldPasswords(String name) throws BadSecurityFileException {
-        List<String> all = identity(name).orElseThrow().credentials().passwords();
-        for (String old : all.subList(0, Math.max(0, all.size() - 1))) {
-            SequenceNode list = (SequenceNode) node(List.of(name, "passwords")).orElseThrow();
-            change(name, edits().removeFirstItem(list), facts -> facts.remove(List.of(name, "passwords", old)));
+    /**
+     * Removes credentials, roles and limits from the identity with this name, which must have them. The amount of a
+     * limit does not matter. A pattern is removed with its last role.
+     */
+    public void remove(Identity parts) throws BadSecurityFileException {
+        String name = parts.name();
+        for (Map.Entry<String, List<String>> field : credentials(parts)) {
+            for (String credential : field.getValue()) {
+                removeItem(List.of(name, field.getKey()), credential);
+            }
         }
+        for (Permission permission : parts.permissions()) {
+            for (String role : words(permission.roles())) {
+                removeItem(List.of(name, "allow", permission.pattern()), role);
+            }
+        }
+        for (String limit : parts.limits().byName().keySet()) {
+            List<String> path = List.of(name, "limits", limit);
+            change(name, without(path), facts -> facts.removeIf(fact -> startsWith(fact, path)));
+        }
+    }
+
+    /** Removes a text from the list at a path, and the list with its last text. */
+    private void removeItem(List<String> path, String unwanted) throws BadSecurityFileException {
+        Node list = node(path).orElseThrow();
+        List<Node> items = list instanceof SequenceNode sequence ? sequence.getValue() : List.of(list);
+        // The file may write roles and hashes in capitals, and several roles as one text.
+        boolean isExact = path.get(1).equals("users") || path.get(1).equals("certificates");
+        for (Node item : items) {
+            List<String> rest = new ArrayList<>();
+            for (String word : ((ScalarNode) item).getValue().split(",", -1)) {
+                rest.add(isExact ? word : StrayCharacters.trim(word).toLowerCase(Locale.ROOT));
+            }
+            if (rest.remove(unwanted)) {
+                String changed = !rest.isEmpty()
+                        ? edits().set(item, style().apply(String.join(", ", rest)))
+                        : items.size() == 1 ? without(path) : edits().removeItem((SequenceNode) list, item);
+                change(
+                        path.get(0),
+                        changed,
+                        facts -> facts.removeIf(fact ->
+                                startsWith(fact, path) && fact.get(path.size()).equals(unwanted)));
+                return;
+            }
+        }
+        throw new NoSuchElementException(path + " has no such item");
     }
 
     private void addIdentity(Identity identity) throws BadSecurityFileException {
@@ -278,7 +323,8 @@ public final class AccessEditor {
                     .byName()
                     .forEach((limit, value) -> facts.add(List.of(name, "limits", limit, String.valueOf(value))));
             for (Permission permission : identity.permissions()) {
-                words(permission.roles()).forEach(role -> facts.add(List.of(name, "allow", permission.pattern(), role)));
+                words(permission.roles())
+                        .forEach(role -> facts.add(List.of(name, "allow", permission.pattern(), role)));
             }
         }
         return facts;
@@ -301,7 +347,8 @@ public final class AccessEditor {
 
     /** Returns how this file writes a text. */
     private Function<String, String> style() throws BadSecurityFileException {
-        boolean json = yaml.root(text).orElseThrow() instanceof MappingNode root && root.getFlowStyle() == FlowStyle.FLOW;
+        boolean json =
+                yaml.root(text).orElseThrow() instanceof MappingNode root && root.getFlowStyle() == FlowStyle.FLOW;
         return json ? AccessEditor::quoted : AccessEditor::word;
     }
 

@@ -89,12 +89,11 @@ final class YamlEdits {
                 : replace(lineStart(start(key)), entryEnd(start(key)), "");
     }
 
-    /** Removes the first of several items of a list. */
-    String removeFirstItem(SequenceNode list) {
-        Node first = list.getValue().get(0);
+    /** Removes one of several items of a list. */
+    String removeItem(SequenceNode list, Node item) {
         return list.getFlowStyle() == FlowStyle.FLOW
-                ? removeWithComma(start(first), end(first))
-                : replace(lineStart(start(first)), nextLine(end(first)), "");
+                ? removeWithComma(start(item), end(item))
+                : replace(lineStart(start(item)), nextLine(end(item)), "");
     }
 
     private String removeWithComma(int from, int to) {

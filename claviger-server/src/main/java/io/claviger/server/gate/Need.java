@@ -48,7 +48,7 @@ public enum Need {
     }
 
     /** Returns the refusal. It depends only on the request, never on the state (A1). */
-    String denial(Caller caller, String name) {
+    public String denial(Caller caller, String name) {
         if (verb.isEmpty()) {
             return sentence(caller, name, role.word() + " for '*'");
         }

@@ -47,8 +47,7 @@ class AccessEditorTest {
         editor.add(identity("billing: {passwords: " + SECOND + ", users: 'no', limits: {sessions: 5, claims: 6},"
                 + " allow: {config/mode: lock, 'a \"b\" #c': read}}"));
         editor.add(identity("ci: {certificates: 'spiffe://ci', limits: {record-bytes: 1KiB}}"));
-        editor.removeOldPasswords("billing");
-        editor.removePattern("billing", "billing/*");
+        editor.remove(identity("billing: {passwords: " + HASH + ", allow: {billing/*: [lock, write]}}"));
         editor.remove("other");
         assertThat(meaning(parse(text(editor)))).isEqualTo(meaning(parse("""
                 billing:
@@ -60,9 +59,22 @@ class AccessEditorTest {
                 ci: {certificates: 'spiffe://ci', limits: {record-bytes: 1KiB}, allow: {ci/*: lock}}
                 """.replace("SECOND", SECOND))));
         if (form.startsWith("{")) {
-            JsonObject json = new GsonBuilder().setStrictness(Strictness.STRICT).create().fromJson(text(editor), JsonObject.class);
+            JsonObject json = new GsonBuilder()
+                    .setStrictness(Strictness.STRICT)
+                    .create()
+                    .fromJson(text(editor), JsonObject.class);
             assertThat(json.keySet()).containsExactly("billing", "ci");
         }
+    }
+
+    @ParameterizedTest
+    @MethodSource("forms")
+    void eachPartCanBeRemovedInEachForm(String form) throws Exception {
+        AccessEditor editor = editor(form);
+        editor.remove("other");
+        editor.remove(identity("billing: {passwords: " + HASH + ", certificates: billing.example.org, users: billing,"
+                + " limits: {sessions: 1, record-bytes: 1}, allow: {billing/*: write, config/mode: read}}"));
+        assertThat(meaning(parse(text(editor)))).isEqualTo(meaning(parse("billing: {allow: {billing/*: lock}}")));
     }
 
     @ParameterizedTest
@@ -88,7 +100,7 @@ class AccessEditorTest {
     void withoutItsLastIdentityTheFileIsStillValid() throws Exception {
         AccessEditor editor = editor("# teams");
         editor.add(identity(CI));
-        editor.removePattern("ci", "ci/*");
+        editor.remove(identity(CI));
         editor.remove("ci");
         assertThat(text(editor)).isEqualTo("# teams\n{}\n");
         editor.add(identity(CI));
@@ -100,7 +112,8 @@ class AccessEditorTest {
         String before = "a:\n  allow: &both {x: [lock]}\nb:\n  allow: *both\n";
         AccessEditor editor = editor(before);
         assertThatThrownBy(() -> editor.add(identity("b: {allow: {y: admin}}"))).hasMessageContaining("by hand");
-        assertThatThrownBy(() -> editor.removePattern("a", "x")).hasMessageContaining("by hand");
+        assertThatThrownBy(() -> editor.remove(identity("a: {allow: {x: lock}}")))
+                .hasMessageContaining("by hand");
         assertThatThrownBy(() -> editor.remove("a")).hasMessageContaining("by hand");
         assertThat(text(editor)).isEqualTo(before);
         editor.add(identity(CI));

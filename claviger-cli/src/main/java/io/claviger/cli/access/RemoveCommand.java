@@ -1,0 +1,168 @@
+package io.claviger.cli.access;
+
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
+import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.Typos;
+import io.claviger.server.access.AccessEditor;
+import io.claviger.server.access.AccessRules;
+import io.claviger.server.access.Identity;
+import io.claviger.server.access.Identity.Credentials;
+import io.claviger.server.access.Identity.Limits;
+import io.claviger.server.access.Permission;
+import io.claviger.server.access.Role;
+import io.claviger.tls.BadSecurityFileException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** {@code claviger access remove}: removes an identity, or parts of it. If one part is missing, it removes none. */
+@Command(
+        name = "remove",
+        header = {
+            "Remove an identity, or some of its roles, credentials or limits.",
+            "",
+            "  claviger access remove ci                        the whole identity",
+            "  claviger access remove ci --allow 'ci/*=write'   one role",
+            "  claviger access remove ci --old-passwords        all but its newest password",
+            ""
+        },
+        usage = "claviger access remove [options] IDENTITY",
+        footer = "Exit status: 0 removed, 1 nothing removed, 2 wrong option or file.")
+@CommandLineOnly
+final class RemoveCommand extends FileCommand {
+    @Argument(label = "IDENTITY")
+    private String name = "";
+
+    @Option(name = "--allow", label = "PATTERN=ROLES", description = "only these roles; can be repeated")
+    private List<String> allow = List.of();
+
+    @Option(name = "--pattern", label = "PATTERN", description = "only this pattern, with all its roles")
+    private List<String> patterns = List.of();
+
+    @Option(name = "--limit", label = "LIMIT", description = "only this limit, such as sessions")
+    private List<String> limits = List.of();
+
+    @Option(name = "--certificate", label = "NAME", description = "only this name of a client certificate")
+    private List<String> certificates = List.of();
+
+    @Option(name = "--user", label = "NAME", description = "only this user of the Unix socket")
+    private List<String> users = List.of();
+
+    @Option(name = "--old-passwords", description = "only the passwords before the newest one")
+    private boolean oldPasswords;
+
+    @Option(name = "--all-passwords", description = "only the passwords")
+    private boolean allPasswords;
+
+    /** Describes each part that is named but not there. */
+    private final List<String> missing = new ArrayList<>();
+
+    RemoveCommand(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    int run(Path file) throws IOException, BadSecurityFileException {
+        // Reports a missing or invalid file as the other commands do.
+        AccessRules.read(file, true);
+        try (LockedFile locked = LockedFile.open(file, false)) {
+            AccessEditor editor = new AccessEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
+            Optional<Identity> identity = editor.identity(name);
+            if (identity.isEmpty()) {
+                tell(unknown(name, file, editor.identities()) + " To list them: claviger access ls");
+                return NOTHING;
+            }
+            // Also with --old-passwords=false, a script means less than the whole identity.
+            boolean isWhole = spec.commandLine().getParseResult().matchedOptions().stream()
+                    .allMatch(option -> option.longestName().equals("--access-file"));
+            if (isWhole) {
+                editor.remove(name);
+            } else if (!removeParts(editor, identity.get())) {
+                return NOTHING;
+            }
+            locked.prepare(editor.content());
+            locked.commit();
+            tell((isWhole ? "removed " + name + " from " : "changed " + name + " in ") + file);
+            if (isWhole && name.equals(Identity.SHARED)) {
+                tell("WARNING: without this entry, the password of --password-file has the role admin on *");
+            }
+            return 0;
+        }
+    }
+
+    /** Returns false, and says why, if nothing can be removed. */
+    private boolean removeParts(AccessEditor editor, Identity identity) throws BadSecurityFileException {
+        Identity parts =
+                valid(() -> new Identity(name, credentials(identity), permissions(identity), limits(identity)));
+        if (missing.isEmpty()) {
+            byte[] before = editor.content();
+            editor.remove(parts);
+            if (!Arrays.equals(editor.content(), before)) {
+                return true;
+            }
+            missing.add("the options name no part of " + name + ".");
+        }
+        tell(missing.get(0) + " Nothing was removed. To see what it has: claviger access ls");
+        return false;
+    }
+
+    private Credentials credentials(Identity identity) {
+        Credentials has = identity.credentials();
+        int kept = allPasswords ? 0 : 1;
+        List<String> passwords = List.of();
+        if ((allPasswords || oldPasswords) && has.passwords().size() <= kept) {
+            missing.add(name + " has no " + (allPasswords ? "password." : "old password."));
+        } else if (allPasswords || oldPasswords) {
+            passwords = has.passwords().subList(0, has.passwords().size() - kept);
+        }
+        return new Credentials(
+                passwords,
+                present("certificate", certificates, has.certificates()),
+                present("user", users, has.users()));
+    }
+
+    private List<Permission> permissions(Identity identity) {
+        Map<String, Permission> has = new LinkedHashMap<>();
+        identity.permissions().forEach(permission -> has.put(permission.pattern(), permission));
+        Map<String, Permission> unwanted = new LinkedHashMap<>();
+        for (Permission named : EntryWords.permissions(allow)) {
+            present("pattern", List.of(named.pattern()), has.keySet());
+            Permission known = has.getOrDefault(named.pattern(), named);
+            for (Role role : named.roles()) {
+                if (!known.roles().contains(role)) {
+                    missing.add(name + " has no role " + role.word() + " for '" + named.pattern() + "'.");
+                }
+            }
+            unwanted.put(named.pattern(), named);
+        }
+        present("pattern", patterns, has.keySet()).forEach(pattern -> unwanted.put(pattern, has.get(pattern)));
+        return List.copyOf(unwanted.values());
+    }
+
+    private Limits limits(Identity identity) {
+        Limits unwanted = Limits.NONE;
+        for (String limit : present("limit", limits, identity.limits().byName().keySet())) {
+            unwanted = unwanted.with(limit, "1");
+        }
+        return unwanted;
+    }
+
+    /** Returns the named parts that the identity has, and notes the others as missing. */
+    private List<String> present(String kind, List<String> named, Collection<String> has) {
+        named.stream()
+                .filter(part -> !has.contains(part))
+                .forEach(part -> missing.add(name + " has no " + kind + " " + StrayCharacters.quoted(part) + "."
+                        + Typos.question(has, part)));
+        return named.stream().filter(has::contains).distinct().toList();
+    }
+}
