@@ -5,7 +5,9 @@ import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.client.AdminConnection.EndedException;
 import io.claviger.client.Connector.Ending;
+import io.claviger.engine.Event;
 import io.claviger.local.SystemTime;
+import io.claviger.spi.Refusals;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
@@ -64,7 +66,7 @@ final class AdminServers {
             try {
                 AdminConnection open = connection();
                 long left = repeats == 0 ? limitNanos : Math.max(ClientSettings.PING_NANOS, end - System.nanoTime());
-                return open.ask(form, left, pingNanos());
+                return unlessDenied(open.ask(form, left, pingNanos()));
             } catch (EndedException failed) {
                 if (!mayRepeat(failed, repeats) || System.nanoTime() - end >= 0) {
                     throw failed.toUser();
@@ -80,7 +82,19 @@ final class AdminServers {
      * @throws EndedException if no response came. The change may have happened
      */
     Response change(LongFunction<Request> form, long limitNanos) throws EndedException {
-        return running().ask(form, limitNanos, AdminConnection.NO_PING_LIMIT);
+        return unlessDenied(running().ask(form, limitNanos, AdminConnection.NO_PING_LIMIT));
+    }
+
+    private static Response unlessDenied(Response response) {
+        if (response instanceof Response.Denied denied) {
+            throw Refusals.notAllowed(denied.denial());
+        }
+        if (response instanceof Response.Told told
+                && told.event() instanceof Event.Rejected rejected
+                && !rejected.denial().isEmpty()) {
+            throw Refusals.denied(rejected);
+        }
+        return response;
     }
 
     private AdminConnection running() {

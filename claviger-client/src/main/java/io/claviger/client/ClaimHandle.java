@@ -33,6 +33,9 @@ interface ClaimHandle {
      */
     default void granted(long token, @Nullable SendTime sent) {}
 
+    /** Called when the server has withdrawn the request, because the client's identity has lost the role. */
+    default void dismissed(String denial) {}
+
     /** Called when the grant is lost. */
     void lose(LossReason reason);
 

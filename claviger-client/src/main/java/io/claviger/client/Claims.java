@@ -91,6 +91,14 @@ final class Claims implements SessionListener {
     }
 
     @Override
+    public void dismissed(OwnerKey key, String denial) {
+        ClaimHandle claim = byKey.get(key);
+        if (claim != null) {
+            claim.dismissed(denial);
+        }
+    }
+
+    @Override
     public void lost(OwnerKey key, LossReason reason) {
         ClaimHandle claim = byKey.get(key);
         if (claim != null) {

@@ -7,7 +7,6 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.Rejection;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.wire.Request;
@@ -331,10 +330,12 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
         } else if (event instanceof Event.Lost lost) {
             listener.lost(lost.key(), LossReason.valueOf(lost.reason().name()));
+        } else if (event instanceof Event.Dismissed dismissed) {
+            listener.dismissed(dismissed.key(), dismissed.denial());
         } else if (event instanceof Event.SessionEnded) {
             over(LossReason.SESSION_LOST);
         } else if (event instanceof Event.Rejected rejected) {
-            refused(rejected.reason());
+            refused(rejected);
         }
     }
 
@@ -394,7 +395,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
     }
 
     /** Handles the server's refusal to open or to continue the session. */
-    private void refused(Rejection reason) {
+    private void refused(Event.Rejected refusal) {
         boolean open;
         synchronized (this) {
             open = id == 0;
@@ -403,7 +404,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
         }
         if (open) {
-            reconnection.refused(reason);
+            reconnection.refused(refusal);
         } else {
             over(LossReason.SESSION_LOST);
         }

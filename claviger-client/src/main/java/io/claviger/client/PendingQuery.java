@@ -3,6 +3,7 @@ package io.claviger.client;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.client.PendingRequest.Cause;
+import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -39,7 +40,11 @@ final class PendingQuery<T> implements PendingRequest.Answer {
 
     @Override
     public void answered(Response response, SendTime sent) {
-        outcome.complete(reader.apply(response));
+        if (response instanceof Response.Denied denied) {
+            outcome.completeExceptionally(Refusals.notAllowed(denied.denial()));
+        } else {
+            outcome.complete(reader.apply(response));
+        }
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
 import io.claviger.client.PendingRequest.Cause;
+import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
@@ -190,9 +191,12 @@ final class Reconnection {
     }
 
     /** Handles the refusal of a new session. A server that is full is asked again, unless {@link #open} still waits. */
-    void refused(Rejection reason) {
-        String message = "the server refused to open a session: " + Refusals.describe(reason);
-        boolean passes = reason == Rejection.NO_STORAGE
+    void refused(Event.Rejected refusal) {
+        Rejection reason = refusal.reason();
+        String message = "the server refused to open a session: " + Refusals.describe(refusal);
+        // The previous session of this client may still count for the limit of its identity.
+        boolean passes = refusal.isAtLimit()
+                || reason == Rejection.NO_STORAGE
                 || reason == Rejection.NO_MEMORY
                 || reason == Rejection.TOO_MANY_SESSIONS;
         if (passes && opened.isDone()) {

@@ -49,7 +49,8 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
     @Override
     public void answered(Event event, SendTime sent) {
         if (event instanceof Event.Rejected rejected) {
-            outcome.completeExceptionally(refusal(rejected.reason()));
+            outcome.completeExceptionally(
+                    rejected.denial().isEmpty() ? refusal(rejected.reason()) : Refusals.denied(rejected));
         } else {
             outcome.complete(reader.apply(event));
         }

@@ -14,6 +14,8 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -437,6 +439,19 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     private long newestToken(String name) {
+        try {
+            return readNewestToken(name);
+        } catch (RejectedException refused) {
+            if (!Reasons.has(refused, Denial.ROLE)) {
+                throw refused;
+            }
+            // An administrator of some names may not read the server's status. Without any role, the server refuses the
+            // revocation itself, and names the role that it needs.
+            return Limits.MAX_NUMBER;
+        }
+    }
+
+    private long readNewestToken(String name) {
         List<Lock> found = readLock(name, NO_WAITERS).locks().stream()
                 .map(RemoteAdmin::lock)
                 .toList();

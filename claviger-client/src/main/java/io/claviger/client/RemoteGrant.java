@@ -145,7 +145,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
                 throw new LeaseLostException(
                         request.name(),
                         LossReason.RELEASED,
-                        "the hand-off was refused: " + Refusals.describe(rejected.reason()));
+                        "the hand-off was refused: " + Refusals.describe(rejected));
             }
             return Optional.empty();
         });

@@ -451,6 +451,11 @@ final class RemoteRequest implements ClaimHandle {
         return true;
     }
 
+    @Override
+    public void dismissed(String denial) {
+        fail(Refusals.notAllowed(denial));
+    }
+
     /** Does nothing. If a grant is lost before the caller gets it, this request is sent again. */
     @Override
     public void lose(LossReason reason) {}

@@ -32,6 +32,9 @@ interface SessionListener {
      */
     boolean granted(OwnerKey key, long token, @Nullable SendTime sent);
 
+    /** Called when the server has withdrawn a waiting request, because the client's identity has lost the role. */
+    default void dismissed(OwnerKey key, String denial) {}
+
     /** Called when a grant is lost. */
     void lost(OwnerKey key, LossReason reason);
 

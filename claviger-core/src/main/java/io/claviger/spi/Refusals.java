@@ -6,6 +6,7 @@ import io.claviger.RejectedException;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import java.util.Locale;
 
@@ -22,8 +23,28 @@ public final class Refusals {
                             .map(wait -> new DeadlockException.Wait(wait.actor(), wait.name()))
                             .toList());
         }
-        Rejection reason = ((Event.Rejected) refusal).reason();
+        Event.Rejected rejected = (Event.Rejected) refusal;
+        if (!rejected.denial().isEmpty()) {
+            return denied(rejected);
+        }
+        Rejection reason = rejected.reason();
         return Reasons.attach(new RejectedException(describe(request, reason)), reason);
+    }
+
+    /** Returns the exception for a refusal with a denial: the client's identity lacks a role, or is at a limit. */
+    public static RejectedException denied(Event.Rejected refusal) {
+        return Reasons.attach(
+                new RejectedException(refusal.denial()), refusal.isAtLimit() ? Denial.LIMIT : Denial.ROLE);
+    }
+
+    /** Returns the exception for a query for which the client's identity lacks a role. */
+    public static RejectedException notAllowed(String denial) {
+        return Reasons.attach(new RejectedException(denial), Denial.ROLE);
+    }
+
+    /** Returns a message for a refusal. */
+    public static String describe(Event.Rejected refusal) {
+        return refusal.denial().isEmpty() ? describe(refusal.reason()) : refusal.denial();
     }
 
     private static String describe(AcquireRequest request, Rejection reason) {

@@ -1,6 +1,9 @@
 package io.claviger.spring;
 
 import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 
@@ -17,7 +20,14 @@ final class ClavigerHealthIndicator extends AbstractHealthIndicator {
 
     @Override
     protected void doHealthCheck(Health.Builder health) {
-        client.holders(UNUSED);
+        try {
+            client.holders(UNUSED);
+        } catch (RejectedException refused) {
+            // A server that names a missing role has been reached.
+            if (!Reasons.has(refused, Denial.ROLE)) {
+                throw refused;
+            }
+        }
         health.up();
     }
 }

@@ -44,7 +44,7 @@ public final class UnlockCommand extends AdminCommand {
     private static final String UUID = "[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{12}";
 
     /** Matches the labels that the server gives to LDLM's clients. */
-    private static final Pattern LDLM = Pattern.compile("LDLM (REST )?client.*");
+    private static final Pattern LDLM = Pattern.compile("([\\w.-]+: )?LDLM (REST )?client.*");
 
     private static final long LOOK_EVERY_MILLIS = 100;
 

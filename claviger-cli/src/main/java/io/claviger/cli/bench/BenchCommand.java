@@ -2,6 +2,7 @@ package io.claviger.cli.bench;
 
 import com.google.gson.JsonObject;
 import io.claviger.LockClient;
+import io.claviger.RejectedException;
 import io.claviger.cli.bench.BenchLoad.Result;
 import io.claviger.cli.bench.BenchLoad.Times;
 import io.claviger.cli.command.AdminCommand;
@@ -19,7 +20,9 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
+import io.claviger.internal.Denial;
 import io.claviger.internal.Durations;
+import io.claviger.internal.Reasons;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -65,7 +68,8 @@ public final class BenchCommand extends AdminCommand {
     }
 
     /** The measured server and the parameters of the measurement. */
-    private record Setting(ServerStatus status, String server, boolean sameMachine, Duration duration, int threads) {}
+    private record Setting(
+            Optional<ServerStatus> status, String server, boolean sameMachine, Duration duration, int threads) {}
 
     /** The results of the three measurements. */
     private record Results(Result ownNames, Result oneThread, Result oneName) {}
@@ -103,13 +107,25 @@ public final class BenchCommand extends AdminCommand {
         }
         try (RemoteAdmin admin = open()) {
             return new Setting(
-                    admin.status(),
+                    status(admin),
                     place().isDatabase()
                             ? DatabaseOpener.name(place())
                             : admin.server().toString(),
                     Connection.isThisHost(admin.server().host()),
                     duration,
                     threads);
+        }
+    }
+
+    /** Returns empty for an identity that may lock, but not read the status. */
+    private static Optional<ServerStatus> status(RemoteAdmin admin) {
+        try {
+            return Optional.of(admin.status());
+        } catch (RejectedException refused) {
+            if (!Reasons.has(refused, Denial.ROLE)) {
+                throw refused;
+            }
+            return Optional.empty();
         }
     }
 
@@ -165,9 +181,10 @@ public final class BenchCommand extends AdminCommand {
 
     private void head(Setting setting) {
         out().println((place().isDatabase() ? "database " : "server ") + TerminalText.of(setting.server())
-                + ", version "
-                + TerminalText.of(setting.status().version()) + ", "
-                + TerminalText.of(setting.status().durability()) + ", on "
+                + setting.status()
+                        .map(status -> TerminalText.of(", version " + status.version() + ", " + status.durability()))
+                        .orElse("")
+                + ", on "
                 + (setting.sameMachine() ? "this machine" : "another machine"));
         out().println("each line measures " + Durations.format(setting.duration()) + ", after a warm-up of "
                 + Durations.format(WARM_UP));
@@ -189,8 +206,9 @@ public final class BenchCommand extends AdminCommand {
     private static JsonObject json(Setting setting, Results results) {
         JsonObject json = new JsonObject();
         json.addProperty("server", setting.server());
-        json.addProperty("version", setting.status().version());
-        json.addProperty("durability", setting.status().durability());
+        json.addProperty("version", setting.status().map(ServerStatus::version).orElse(null));
+        json.addProperty(
+                "durability", setting.status().map(ServerStatus::durability).orElse(null));
         json.addProperty("same_machine", setting.sameMachine());
         json.addProperty("warm_up_seconds", Json.seconds(WARM_UP));
         json.addProperty("counted_seconds", Json.seconds(setting.duration()));

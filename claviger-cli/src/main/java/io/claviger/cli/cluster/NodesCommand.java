@@ -6,12 +6,15 @@ import io.claviger.UnavailableException;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Table.Align;
 import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -36,7 +39,7 @@ abstract class NodesCommand extends AdminCommand {
             return 0;
         } catch (RejectedException refused) {
             complain(String.valueOf(refused.getMessage()));
-            return FAILED;
+            return Reasons.has(refused, Denial.ROLE) ? ExitCodes.NO_SERVER : FAILED;
         } catch (UnavailableException failed) {
             List<Node> seen = RemoteAdmin.nodesOf(failed);
             if (!seen.isEmpty()) {

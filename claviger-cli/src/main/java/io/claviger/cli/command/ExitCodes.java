@@ -1,5 +1,9 @@
 package io.claviger.cli.command;
 
+import io.claviger.RejectedException;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
+
 /** The exit statuses of the commands. The commands under a lock rarely use the numbers above 100. */
 public final class ExitCodes {
     /** A wrong command line, environment variable or configuration file. */
@@ -17,8 +21,13 @@ public final class ExitCodes {
     /** A lock was not granted: it is held by others, or was refused. */
     public static final int NOT_GRANTED = 123;
 
-    /** The server or the table could not be reached, or refused the client. */
+    /** The server or the table could not be reached, or refused the client. Also for a missing role. */
     public static final int NO_SERVER = 125;
 
     private ExitCodes() {}
+
+    /** Returns the status for a refused request. A missing role is no {@link #NOT_GRANTED}, which scripts take for "busy". */
+    public static int of(RejectedException refusal) {
+        return Reasons.has(refusal, Denial.ROLE) ? NO_SERVER : NOT_GRANTED;
+    }
 }

@@ -58,7 +58,7 @@ abstract class StoreCommand extends CliCommand {
             return work.in(store(client, place));
         } catch (RejectedException e) {
             complain(TerminalText.of(String.valueOf(e.getMessage())));
-            return ExitCodes.NOT_GRANTED;
+            return ExitCodes.of(e);
         } catch (UnsupportedOperationException e) {
             throw ClientOpener.badUrl(place, "does not support this: " + e.getMessage());
         } catch (IllegalArgumentException e) {

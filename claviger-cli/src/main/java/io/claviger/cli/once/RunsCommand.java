@@ -33,7 +33,7 @@ abstract class RunsCommand extends CliCommand {
                 return work.applyAsInt(JobRuns.of(client));
             } catch (RejectedException refused) {
                 complain(TerminalText.of(String.valueOf(refused.getMessage())));
-                return ExitCodes.NOT_GRANTED;
+                return ExitCodes.of(refused);
             } catch (UnsupportedOperationException | IllegalArgumentException wrong) {
                 throw new BadOptionException(String.valueOf(wrong.getMessage()));
             }

@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 public final class LockWords {
     private static final long KIB = 1_024;
 
-    /** Matches the default label of a client: its user, host, process id and program. */
-    private static final Pattern PROCESS = Pattern.compile("(?:\\S+@)?(\\S+) pid (\\d+) (.+)");
+    /** Matches the default label of a client: its identity, user, host, process id and program. */
+    private static final Pattern PROCESS =
+            Pattern.compile("(?<identity>[\\w.-]+: |)(?:\\S+@)?(?<host>\\S+) pid (?<pid>\\d+) (?<program>.+)");
 
     private LockWords() {}
 
@@ -114,11 +115,12 @@ public final class LockWords {
         if (!matcher.matches()) {
             return label.isEmpty() ? "a client without a name" : TerminalText.of(label);
         }
-        return program(matcher) + " (pid " + matcher.group(2) + ")";
+        return program(matcher) + " (pid " + matcher.group("pid") + ")";
     }
 
     private static String program(Matcher process) {
-        return TerminalText.of(process.group(3).replaceFirst("^claviger run ", "") + " on " + process.group(1));
+        return TerminalText.of(process.group("identity")
+                + process.group("program").replaceFirst("^claviger run ", "") + " on " + process.group("host"));
     }
 
     /** Describes a holder that has ended before its minimum time. */

@@ -269,14 +269,14 @@ final class Holder implements AutoCloseable {
             throw new BadOptionException(String.valueOf(failure.getMessage()));
         }
         String message = TerminalText.of(String.valueOf(failure.getMessage()));
-        if (client != null && failure instanceof RejectedException) {
+        if (client != null && failure instanceof RejectedException refusal) {
             boolean otherKind = selection.isPlain() && Reasons.has(failure, Rejection.CAPACITY_MISMATCH);
             say.accept(message
                     + (otherKind
                             ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore,"
                                     + " --one-of for a pool"
                             : ""));
-            return new EndedException(ExitCodes.NOT_GRANTED);
+            return new EndedException(ExitCodes.of(refusal));
         }
         say.accept(message);
         return new EndedException(ExitCodes.NO_SERVER);

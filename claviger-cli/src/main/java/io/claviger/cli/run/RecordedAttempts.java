@@ -84,7 +84,7 @@ final class RecordedAttempts implements Attempts {
         if (!isLoss(failure) && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
             say.accept("the command was not started, because its attempt could not be recorded: " + reason(failure));
             throw new EndedException(
-                    failure instanceof RejectedException ? ExitCodes.NOT_GRANTED : ExitCodes.NO_SERVER);
+                    failure instanceof RejectedException refusal ? ExitCodes.of(refusal) : ExitCodes.NO_SERVER);
         }
     }
 
