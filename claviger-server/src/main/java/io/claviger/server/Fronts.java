@@ -84,7 +84,7 @@ final class Fronts implements Service {
                 && sequencer.outage().isEmpty();
         this.sequencer = confirms ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
         this.gate = new Gate(this.sequencer, history);
-        this.rulesChanged = rules -> gate.rulesChanged();
+        this.rulesChanged = rules -> machineLoop.execute(gate::rulesChanged);
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
         this.status = new ServerStatus(

@@ -99,7 +99,7 @@ public final class Gate {
         sequencer.unsubscribe(session);
     }
 
-    /** Withdraws the waiters that have lost their role. Must be called after each change of the access file (A3). */
+    /** Withdraws the waiters that have lost their role. Must be called after each change of the access file (A3), on the engine's thread. */
     public void rulesChanged() {
         // Requests that the previous file allowed may still wait for the disk.
         confirmChange()
