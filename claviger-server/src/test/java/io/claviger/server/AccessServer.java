@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
+import io.claviger.wire.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -80,6 +81,16 @@ public final class AccessServer implements AutoCloseable {
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
+    }
+
+    /** Opens a session of an identity, which ends with its connection. */
+    public TestConnection open(String identity) {
+        return TestConnection.open(text(), new Request.Open(password(identity), 0, "test"));
+    }
+
+    /** Connects an identity for administration. */
+    public TestConnection administer(String identity) {
+        return TestConnection.administer(text(), password(identity));
     }
 
     public Path file() {

@@ -14,14 +14,19 @@ import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.ServerState;
 import io.claviger.wire.ServerFrame;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** A client of the native protocol with a blocking socket. It waits at most 20 s for a response. */
 public final class TestConnection implements AutoCloseable {
@@ -30,6 +35,8 @@ public final class TestConnection implements AutoCloseable {
     private final Socket socket;
     private final DataInputStream in;
     private final ArrayDeque<Response> received = new ArrayDeque<>();
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    private Response.@Nullable Opened opened;
     private long frames;
     private long numbers;
 
@@ -56,10 +63,34 @@ public final class TestConnection implements AutoCloseable {
 
     /** Opens a session; with a time to live of 0, the session ends with this connection. */
     public static TestConnection open(InetSocketAddress server, long ttlNanos) {
+        return open(server, new Request.Open("", ttlNanos, "test"));
+    }
+
+    /** Opens a session with a password or a label. */
+    public static TestConnection open(InetSocketAddress server, Request.Open request) {
         TestConnection connection = new TestConnection(server);
-        connection.send(new Request.Open("", ttlNanos, "test"));
-        assertThat(connection.next()).isInstanceOf(Response.Opened.class);
+        connection.send(request);
+        Response answer = connection.next();
+        assertThat(answer).isInstanceOf(Response.Opened.class);
+        connection.opened = (Response.Opened) answer;
         return connection;
+    }
+
+    /** Returns the request that continues this connection's session on another one. */
+    public Request.Attach attachment(String password) {
+        Response.Opened session = Objects.requireNonNull(opened);
+        return new Request.Attach(password, session.session(), session.secret(), 2);
+    }
+
+    /** Returns all frames that were received, with a character for each byte. */
+    public String receivedBytes() {
+        return bytes.toString(StandardCharsets.ISO_8859_1);
+    }
+
+    /** Sends a request with the next number, and returns the next response. */
+    public Response ask(LongFunction<Request> form) {
+        send(form.apply(++numbers));
+        return next();
     }
 
     /** Sends requests in one frame. */
@@ -88,6 +119,7 @@ public final class TestConnection implements AutoCloseable {
             try {
                 byte[] frame = new byte[in.readInt()];
                 in.readFully(frame);
+                bytes.writeBytes(frame);
                 received.addAll(ServerFrame.read(new ByteReader(frame), 0).responses());
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);

@@ -9,14 +9,39 @@ import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
 /** A client of LDLM with one connection, which uses the generated stubs. */
-record LdlmClient(ManagedChannel channel) implements AutoCloseable {
+record LdlmClient(ManagedChannel channel, Metadata headers) implements AutoCloseable {
+    LdlmClient(ManagedChannel channel) {
+        this(channel, new Metadata());
+    }
+
+    static LdlmClient connect(InetSocketAddress server) {
+        return new LdlmClient(
+                NettyChannelBuilder.forAddress(server).usePlaintext().build());
+    }
+
+    /** Returns a client that sends a password over the same connection. */
+    LdlmClient with(String password) {
+        Metadata credentials = new Metadata();
+        credentials.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), password);
+        return new LdlmClient(channel, credentials);
+    }
+
+    private Channel withHeaders() {
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
 
     LDLMGrpc.LDLMBlockingStub calls() {
-        return LDLMGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS);
+        return LDLMGrpc.newBlockingStub(withHeaders()).withDeadlineAfter(20, TimeUnit.SECONDS);
     }
 
     LockResponse tryLock(String name) {
@@ -33,7 +58,7 @@ record LdlmClient(ManagedChannel channel) implements AutoCloseable {
 
     /** Requests a lock without a deadline, and returns a future of the answer. */
     ListenableFuture<LockResponse> lockLater(LockRequest.Builder request) {
-        return LDLMGrpc.newFutureStub(channel).lock(request.build());
+        return LDLMGrpc.newFutureStub(withHeaders()).lock(request.build());
     }
 
     UnlockResponse unlock(String name, String key) {
