@@ -5,6 +5,7 @@ import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.Console;
+import io.claviger.server.admin.Labels;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.grpc.GrpcFront;
@@ -200,7 +201,8 @@ final class Fronts implements Service {
     }
 
     private Optional<Console> console() {
-        return config.console() ? Optional.of(new Console(sequencer, machine, status)) : Optional.empty();
+        Labels labels = guard.access().isPresent() ? Labels.WITH_IDENTITY : Labels.PLAIN;
+        return config.console() ? Optional.of(new Console(gate, machine, status, labels)) : Optional.empty();
     }
 
     /** Returns what a crash does to the state of a server, for display. */

@@ -8,7 +8,10 @@ import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
 import io.claviger.engine.SessionView;
 import io.claviger.server.FrontAddress;
+import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusPage.State;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.Need;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.HistoryEvent;
@@ -30,6 +33,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Answers the questions of the console. Each method returns an object of {@link Views}, which becomes the JSON of the
@@ -37,10 +42,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The engine's thread only copies the facts, in short steps. Other threads search and sort them. Simultaneous
  * searches share a copy.
+ *
+ * <p>A search leaves out the names that its caller may not see before it counts or cuts a page (S14). Other questions
+ * throw a {@link DeniedException} if the caller lacks a role.
  */
 public final class Console {
     /** How many locks, sessions, records or events are on a page. */
     public static final int PAGE = 50;
+
+    private static final Logger log = LoggerFactory.getLogger(Console.class);
 
     private static final Comparator<LockSummary> BY_WAITING_TIME =
             Comparator.comparingLong(LockSummary::waitedSeconds).reversed().thenComparing(LockSummary::name);
@@ -59,9 +69,10 @@ public final class Console {
 
     private static final int MAX_CLAIMS = 10;
     private static final int MAX_STARTS = 20;
-    private static final int MAX_RECORD_BYTES = 4 << 20;
 
+    private final Gate gate;
     private final Sequencer sequencer;
+    private final Labels labels;
     private final MachineLoop loop;
     private final ServerStatus server;
     private final SharedCopy<Described> contention;
@@ -70,8 +81,10 @@ public final class Console {
     private volatile @Nullable PrometheusPage metrics;
 
     /** Creates the console of a server. */
-    public Console(Sequencer sequencer, MachineLoop loop, ServerStatus server) {
-        this.sequencer = sequencer;
+    public Console(Gate gate, MachineLoop loop, ServerStatus server, Labels labels) {
+        this.gate = gate;
+        this.sequencer = gate.sequencer();
+        this.labels = labels;
         this.loop = loop;
         this.server = server;
         this.contention = new SharedCopy<>(
@@ -95,13 +108,26 @@ public final class Console {
                         : CompletableFuture.completedFuture(copy).thenComposeAsync(this::complete, AFTER_PAUSE));
     }
 
+    /** Returns the caller's name and roles, so that the console offers only what it may do. */
+    public Object identity(Caller caller) {
+        Optional<Integer> port = server.fronts().stream()
+                .filter(front -> front.name().equals("text"))
+                .map(front -> front.address().getPort())
+                .findFirst();
+        return Views.Identity.of(caller, port.orElse(null));
+    }
+
     /**
      * Returns the locks with the most waiting time, and the rates of the last minutes.
      *
      * @param ratesAfter only rates after this time, in milliseconds since 1970
      * @param threads describes the locks
      */
-    public CompletionStage<Object> overview(long ratesAfter, Executor threads) {
+    public CompletionStage<Object> overview(Caller caller, long ratesAfter, Executor threads) {
+        if (!caller.maySeeServer()) {
+            return allLocks.search(all -> visibleOverview(caller, all, threads), threads)
+                    .thenCompose(Function.identity());
+        }
         return contention.search(
                 copy -> {
                     State state = copy.found.state();
@@ -118,11 +144,33 @@ public final class Console {
                 threads);
     }
 
+    /** The rates and the sessions belong to all identities together, so they are left out. */
+    private CompletionStage<Object> visibleOverview(Caller caller, LockCopy all, Executor threads) {
+        Counts counts = new Counts();
+        Stream<LockSummary> contended = visible(caller, all).peek(counts::add).filter(LockFilter.WAITED::matches);
+        List<LockSummary> worst = first(contended, BY_WAITING_TIME, PAGE);
+        return contention(worst, counts.waited)
+                .thenApplyAsync(
+                        found -> new Views.Overview(
+                                System.currentTimeMillis(),
+                                counts.all,
+                                null,
+                                counts.waiters,
+                                null,
+                                found.locks(),
+                                found.describe(labels),
+                                List.of()),
+                        threads);
+    }
+
     private CompletionStage<Contention> contention(LockCopy contended) {
-        List<LockSummary> worst = first(contended.stream(), BY_WAITING_TIME, PAGE);
+        return contention(first(contended.stream(), BY_WAITING_TIME, PAGE), contended.size());
+    }
+
+    private CompletionStage<Contention> contention(List<LockSummary> worst, int contended) {
         return sequencer.query(machine -> new Contention(
                 State.of(machine),
-                contended.size(),
+                contended,
                 worst.stream()
                         .flatMap(lock -> machine.lock(lock.name(), MAX_HOLDERS, MAX_WAITERS).stream()
                                 // The waiters may have left since the copy.
@@ -132,7 +180,7 @@ public final class Console {
     }
 
     /** The locks with waiters. The first search describes them for all others, which follow on the same thread. */
-    private static final class Described {
+    private final class Described {
         final Contention found;
         private @Nullable List<Views.Lock> locks;
 
@@ -142,7 +190,7 @@ public final class Console {
 
         List<Views.Lock> locks() {
             if (locks == null) {
-                locks = found.describe();
+                locks = found.describe(labels);
             }
             return locks;
         }
@@ -155,20 +203,20 @@ public final class Console {
      * @param page the number of the page, from 1
      * @param threads runs the search
      */
-    public CompletionStage<Object> locks(String text, LockFilter filter, LockSort sort, int page, Executor threads) {
+    public CompletionStage<Object> locks(
+            Caller caller, String text, LockFilter filter, LockSort sort, int page, Executor threads) {
         Predicate<LockSummary> wanted = matches(text, lock -> lock.name() + '\n' + lock.label());
         return allLocks.search(
                         all -> {
                             Counts counts = new Counts();
-                            Stream<LockSummary> found = all.stream()
+                            Stream<LockSummary> found = visible(caller, all)
                                     .peek(counts::add)
                                     .filter(wanted.and(filter::matches))
                                     .peek(lock -> counts.matching++);
                             List<LockSummary> shown = page(first(found, sort.order(), page * PAGE), page);
-                            int total = all.size();
                             return sequencer.<Object>query(machine -> new Views.Locks(
                                     System.currentTimeMillis(),
-                                    total,
+                                    counts.all,
                                     counts.matching,
                                     counts.waited,
                                     counts.longHeld,
@@ -183,12 +231,16 @@ public final class Console {
 
     /** The numbers of locks beside a search. They are counted in its pass, because each pass creates all summaries anew. */
     private static final class Counts {
+        int all;
         int matching;
+        int waiters;
         int waited;
         int longHeld;
         int semaphores;
 
         void add(LockSummary lock) {
+            all++;
+            waiters += lock.waiting();
             waited += LockFilter.WAITED.matches(lock) ? 1 : 0;
             longHeld += LockFilter.LONG.matches(lock) ? 1 : 0;
             semaphores += LockFilter.SEMAPHORES.matches(lock) ? 1 : 0;
@@ -196,19 +248,25 @@ public final class Console {
     }
 
     /** Returns one lock with its holders, its queue and its history. */
-    public CompletionStage<Object> lock(String name) {
-        List<HistoryEvent> events = server.history().newest(name, 0, MAX_CLAIMS);
-        OptionalLong usual = server.history().usualMillis(name);
+    public CompletionStage<Object> lock(Caller caller, String name) {
+        require(caller, Need.SEE_LOCK, name);
+        boolean withHistory = Need.READ_HISTORY.isMet(caller, name);
+        List<HistoryEvent> events = withHistory ? server.history().newest(name, 0, MAX_CLAIMS) : List.of();
+        OptionalLong usual = withHistory ? server.history().usualMillis(name) : OptionalLong.empty();
         return sequencer.query(machine -> {
             Optional<LockView> lock = machine.lock(name, MAX_HOLDERS, MAX_WAITERS);
             return new Views.LockDetails(
                     System.currentTimeMillis(),
                     name,
                     lock.isPresent(),
-                    lock.map(view -> Views.Lock.of(view, 0)).orElse(null),
+                    lock.map(view -> Views.Lock.of(labels, view, 0)).orElse(null),
                     usual.isPresent() ? usual.getAsLong() / 1e3 : null,
-                    machine.suspectedCycle(name).stream().map(Views.Wait::of).toList(),
-                    events.stream().map(Views.Happened::of).toList());
+                    caller.visible(machine.suspectedCycle(name)).stream()
+                            .map(wait -> Views.Wait.of(labels, wait))
+                            .toList(),
+                    Views.Happened.all(labels, events),
+                    withHistory,
+                    Need.UNLOCK.isMet(caller, name));
         });
     }
 
@@ -218,12 +276,24 @@ public final class Console {
      * @param token the token of the grant
      * @param administrator who does this, for the history
      */
-    public CompletionStage<Object> unlock(String name, long token, String administrator) {
-        loop.run(() -> server.history().unlocking(name, administrator));
+    public CompletionStage<Object> unlock(Caller caller, String name, long token, String administrator) {
+        require(caller, Need.UNLOCK, name);
+        loop.run(() -> server.history().unlocking(name, caller.label(administrator)));
         Command revoke = new Command.Revoke(name, Optional.empty(), token, token, Command.Urgency.WHEN_SAFE);
-        return sequencer
-                .submit(revoke)
-                .thenApply(reply -> new Views.Unlocked(reply instanceof Event.Revoked revoked ? revoked.count() : 0));
+        return gate.submit(caller, revoke).thenApply(reply -> {
+            if (reply instanceof Event.Rejected refusal && refusal.isNotAllowed()) {
+                throw new DeniedException(refusal);
+            }
+            int holders = reply instanceof Event.Revoked revoked ? revoked.count() : 0;
+            if (caller.isNamed()) {
+                log.atInfo()
+                        .addKeyValue("identity", caller.name())
+                        .addKeyValue("lock", name)
+                        .addKeyValue("holders", holders)
+                        .log("Unlocked in the console");
+            }
+            return new Views.Unlocked(holders);
+        });
     }
 
     /**
@@ -234,7 +304,9 @@ public final class Console {
      * @param page the number of the page, from 1
      * @param threads runs the search
      */
-    public CompletionStage<Object> sessions(String text, boolean onlyWaiting, int page, Executor threads) {
+    public CompletionStage<Object> sessions(
+            Caller caller, String text, boolean onlyWaiting, int page, Executor threads) {
+        require(caller, Need.SEE_SERVER, "list the sessions");
         Predicate<SessionView> wanted = matches(text, SessionView::label);
         return allSessions
                 .search(
@@ -254,8 +326,8 @@ public final class Console {
                                     matching,
                                     waiting,
                                     shown.stream()
-                                            .map(session ->
-                                                    Views.Session.of(session, machine.claims(session.id(), MAX_CLAIMS)))
+                                            .map(session -> Views.Session.of(
+                                                    labels, session, machine.claims(session.id(), MAX_CLAIMS)))
                                             .toList()));
                         },
                         threads)
@@ -268,15 +340,15 @@ public final class Console {
      * Returns a page of the key-value store, without the values.
      *
      * @param after the last key of the previous page; empty for the first page
+     * @param threads reads the records
      */
-    public CompletionStage<Object> records(String prefix, String after) {
-        return sequencer.query(machine -> {
-            List<Views.StoredRecord> found = machine.records(prefix, after, PAGE + 1, MAX_RECORD_BYTES).stream()
-                    .map(Views.StoredRecord::of)
-                    .toList();
-            return new Views.Records(
-                    System.currentTimeMillis(), machine.recordCount(), page(found, 1), found.size() > PAGE);
-        });
+    public CompletionStage<Object> records(Caller caller, String prefix, String after, Executor threads) {
+        RecordScan scan = new RecordScan(sequencer, caller, threads);
+        List<Views.StoredRecord> found = new ArrayList<>();
+        return scan.visit(prefix, after, record -> found.size() < PAGE && found.add(Views.StoredRecord.of(record)))
+                .thenCombine(
+                        scan.count(),
+                        (complete, total) -> new Views.Records(System.currentTimeMillis(), total, found, !complete));
     }
 
     /**
@@ -286,8 +358,8 @@ public final class Console {
      * @param after the last name of the previous page; empty for the first page
      * @param threads reads the records
      */
-    public CompletionStage<Object> jobs(String prefix, String after, Executor threads) {
-        return new JobSearch(sequencer, prefix, after, threads).start();
+    public CompletionStage<Object> jobs(Caller caller, String prefix, String after, Executor threads) {
+        return new JobSearch(new RecordScan(sequencer, caller, threads), prefix, after).start();
     }
 
     /**
@@ -297,15 +369,20 @@ public final class Console {
      * @param text a part of the lock's name, of the client's label or of the details, in any case
      * @param before the number of the last event of the previous page; 0 for the first page
      */
-    public Object events(String lock, String text, boolean onlyProblems, long before) {
+    public Object events(Caller caller, String lock, String text, boolean onlyProblems, long before) {
+        if (!lock.isEmpty()) {
+            require(caller, Need.READ_HISTORY, lock);
+        }
         Predicate<HistoryEvent> wanted =
                 matches(text, event -> event.lock() + '\n' + event.client() + '\n' + event.detail());
         List<HistoryEvent> found = server.history()
-                .newest(lock, wanted.and(event -> !onlyProblems || event.isProblem()), before, PAGE + 1);
+                .newest(
+                        lock,
+                        wanted.and(caller::maySee).and(event -> !onlyProblems || event.isProblem()),
+                        before,
+                        PAGE + 1);
         return new Views.Events(
-                System.currentTimeMillis(),
-                page(found, 1).stream().map(Views.Happened::of).toList(),
-                found.size() > PAGE);
+                System.currentTimeMillis(), Views.Happened.all(labels, page(found, 1)), found.size() > PAGE);
     }
 
     /**
@@ -314,7 +391,8 @@ public final class Console {
      * @param ratesAfter only rates after this time, in milliseconds since 1970
      * @param threads describes the server
      */
-    public CompletionStage<Object> server(long ratesAfter, Executor threads) {
+    public CompletionStage<Object> server(Caller caller, long ratesAfter, Executor threads) {
+        require(caller, Need.SEE_SERVER, "read the status of the server");
         if (server.cluster().nodes().isEmpty()) {
             return CompletableFuture.completedFuture(server(ratesAfter));
         }
@@ -322,9 +400,9 @@ public final class Console {
         return shortages().thenCombineAsync(server.cluster().refresh(), (full, asked) -> server(ratesAfter), threads);
     }
 
-    /** Returns the nodes of the cluster with their states, as {@code claviger cluster status} shows them. */
-    public List<Response.Node> nodeStates() {
-        return server.cluster().states();
+    /** Returns the nodes of the cluster with their states, as {@code claviger cluster status} shows them to the caller. */
+    public List<Response.Node> nodeStates(Caller caller) {
+        return caller.maySeeServer() ? server.cluster().states() : List.of();
     }
 
     private Object server(long ratesAfter) {
@@ -348,9 +426,7 @@ public final class Console {
                         .map(node ->
                                 Views.Node.of(node, newest, server.cluster().vitals(node.name())))
                         .toList(),
-                server.history().newest("", Console::isAboutServers, 0, MAX_STARTS).stream()
-                        .map(Views.Happened::of)
-                        .toList(),
+                Views.Happened.all(labels, server.history().newest("", Console::isAboutServers, 0, MAX_STARTS)),
                 server.history().metrics().rates().after(ratesAfter));
     }
 
@@ -363,7 +439,8 @@ public final class Console {
      *
      * @param threads writes the text
      */
-    public CompletionStage<String> metrics(String contentType, Executor threads) {
+    public CompletionStage<String> metrics(Caller caller, String contentType, Executor threads) {
+        require(caller, Need.SEE_SERVER, "read the metrics");
         return sequencer
                 .query(State::of)
                 .thenCombineAsync(shortages(), (state, full) -> prometheus().text(state, full, contentType), threads);
@@ -385,14 +462,24 @@ public final class Console {
 
     /** Completes if the server can confirm a change now. */
     public CompletionStage<Event.Reply> confirmChange() {
-        return sequencer.submit(new Command.Tick());
+        return gate.confirmChange();
+    }
+
+    private void require(Caller caller, Need need, String name) {
+        if (!need.isMet(caller, name)) {
+            throw new DeniedException(gate.notAllowed(caller, need, name));
+        }
     }
 
     // ------------------------------------------------------------------------------------------ searching
 
-    private static Stream<Views.Lock> view(LockMachine machine, LockSummary lock, int maxHolders, int maxWaiters) {
+    private static Stream<LockSummary> visible(Caller caller, LockCopy all) {
+        return caller.maySeeServer() ? all.stream() : all.stream().filter(lock -> caller.maySeeLock(lock.name()));
+    }
+
+    private Stream<Views.Lock> view(LockMachine machine, LockSummary lock, int maxHolders, int maxWaiters) {
         return machine.lock(lock.name(), maxHolders, maxWaiters).stream()
-                .map(view -> Views.Lock.of(view, lock.waitedSeconds()));
+                .map(view -> Views.Lock.of(labels, view, lock.waitedSeconds()));
     }
 
     private static <T> Predicate<T> matches(String text, Function<T, String> facts) {

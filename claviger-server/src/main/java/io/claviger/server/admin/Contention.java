@@ -29,10 +29,11 @@ record Contention(State state, int locks, List<Blocked> most) {
     record Blocked(LockView lock, long waitedSeconds) {}
 
     /** Describes the locks with the first waiters of each, and with all waiters that block others in turn. */
-    List<Views.Lock> describe() {
+    List<Views.Lock> describe(Labels labels) {
         Map<Long, List<String>> held = heldByWaiters();
         return most.stream()
-                .map(blocked -> Views.Lock.of(blocked.lock(), blocked.waitedSeconds(), waiters(blocked.lock(), held)))
+                .map(blocked -> Views.Lock.of(
+                        labels, blocked.lock(), blocked.waitedSeconds(), waiters(labels, blocked.lock(), held)))
                 .toList();
     }
 
@@ -57,7 +58,7 @@ record Contention(State state, int locks, List<Blocked> most) {
         return held;
     }
 
-    private static List<Views.Claim> waiters(LockView lock, Map<Long, List<String>> held) {
+    private static List<Views.Claim> waiters(Labels labels, LockView lock, Map<Long, List<String>> held) {
         List<Views.Claim> waiters = new ArrayList<>();
         for (int i = 0; i < lock.waiters().size(); i++) {
             ClaimView waiter = lock.waiters().get(i);
@@ -67,7 +68,7 @@ record Contention(State state, int locks, List<Blocked> most) {
                             .filter(name -> !name.equals(lock.name()))
                             .toList();
             if (i < FIRST_WAITERS || !others.isEmpty()) {
-                waiters.add(Views.Claim.of(waiter, others));
+                waiters.add(Views.Claim.of(labels, waiter, others));
             }
         }
         return waiters;

@@ -6,31 +6,25 @@ import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.once.JobRun;
-import io.claviger.server.sequencer.Sequencer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One search for a page of one-time jobs, each with its last runs. The engine's thread only lists the records, in short
- * steps. Other threads parse them, and keep no more than the page.
+ * One search for a page of one-time jobs, each with its last runs. It keeps no more than the page.
  */
 final class JobSearch {
     /** How many runs of each job are shown. */
     static final int RUNS = 5;
 
-    /** A search ends after this many records, so that a job with very many keys cannot make it slow. */
+    /** A search ends after this many visible records, so that a job with very many keys cannot make it slow. */
     static final int MAX_RECORDS = 100_000;
 
-    private static final int STEP_RECORDS = 1_000;
-    private static final int STEP_BYTES = 1 << 20;
     private static final int MAX_HOST_LENGTH = 255;
 
     private static final Comparator<Found> NEWEST_FIRST = Comparator.<Found>comparingLong(
@@ -75,10 +69,9 @@ final class JobSearch {
     /** A run, with what it takes to tell whether it is abandoned. */
     private record Found(Run run, boolean running, long token, long version) {}
 
-    private final Sequencer sequencer;
+    private final RecordScan records;
     private final String prefix;
     private final String afterName;
-    private final Executor threads;
     private final NavigableMap<String, List<Found>> jobs = new TreeMap<>();
     private int read;
 
@@ -86,31 +79,23 @@ final class JobSearch {
      * @param prefix the start of the jobs' names
      * @param afterName the last name of the previous page; empty for the first page
      */
-    JobSearch(Sequencer sequencer, String prefix, String afterName, Executor threads) {
-        this.sequencer = sequencer;
+    JobSearch(RecordScan records, String prefix, String afterName) {
+        this.records = records;
         this.prefix = prefix;
         this.afterName = afterName;
-        this.threads = threads;
     }
 
     CompletionStage<Object> start() {
-        return readAfter("").thenCompose(complete -> sequencer.query(machine -> page(machine, complete)));
+        return records.visit(DerivedNames.ONCE_PREFIX + prefix, "", this::visit)
+                .thenCompose(complete -> records.sequencer().query(machine -> page(machine, complete)));
     }
 
-    /** Completes with whether all records were read. */
-    private CompletionStage<Boolean> readAfter(String key) {
-        return sequencer
-                .query(machine -> machine.records(DerivedNames.ONCE_PREFIX + prefix, key, STEP_RECORDS, STEP_BYTES))
-                .thenComposeAsync(
-                        step -> {
-                            if (step.isEmpty() || read >= MAX_RECORDS) {
-                                return CompletableFuture.completedFuture(step.isEmpty());
-                            }
-                            read += step.size();
-                            step.forEach(this::add);
-                            return readAfter(step.get(step.size() - 1).key());
-                        },
-                        threads);
+    private boolean visit(RecordView record) {
+        boolean hasRoom = ++read <= MAX_RECORDS;
+        if (hasRoom) {
+            add(record);
+        }
+        return hasRoom;
     }
 
     private void add(RecordView record) {
@@ -151,7 +136,9 @@ final class JobSearch {
                 && machine.lock(name, 1, 0).stream()
                         .flatMap(lock -> lock.holders().stream())
                         .noneMatch(holder -> holder.token() == found.token())
-                && machine.records(DerivedNames.onceRecord(name, found.run().key()), "", 1, STEP_BYTES).stream()
+                && machine
+                        .records(DerivedNames.onceRecord(name, found.run().key()), "", 1, RecordScan.STEP_BYTES)
+                        .stream()
                         .anyMatch(record -> record.version() == found.version());
     }
 }

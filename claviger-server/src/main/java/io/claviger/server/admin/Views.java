@@ -7,10 +7,15 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionClaim;
 import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Permission;
+import io.claviger.server.access.Role;
 import io.claviger.server.metrics.LockRates;
 import io.claviger.wire.HistoryEvent;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -24,12 +29,46 @@ final class Views {
 
     private Views() {}
 
+    /**
+     * The caller.
+     *
+     * @param name null without an access file
+     * @param allow the roles for each pattern
+     * @param readsAll whether it has the role read on {@code *}
+     * @param readsSome whether it has the role read on any name
+     * @param port the port for the command line; null if there is none
+     */
+    record Identity(
+            long timeMillis,
+            @Nullable String name,
+            Map<String, List<String>> allow,
+            boolean readsAll,
+            boolean readsSome,
+            @Nullable Integer port) {
+        static Identity of(Caller caller, @Nullable Integer port) {
+            Map<String, List<String>> allow = new LinkedHashMap<>();
+            for (Permission permission : caller.identity().permissions()) {
+                allow.put(
+                        permission.pattern(),
+                        permission.roles().stream().map(Role::word).toList());
+            }
+            return new Identity(
+                    System.currentTimeMillis(),
+                    caller.isNamed() ? caller.name() : null,
+                    allow,
+                    caller.maySeeServer(),
+                    caller.identity().maySome(Role.READ),
+                    port);
+        }
+    }
+
+    /** The numbers of holders and sessions are null, and there are no rates, unless the caller may see everything. */
     record Overview(
             long timeMillis,
             int locks,
-            int holders,
+            @Nullable Integer holders,
             int waiters,
-            int sessions,
+            @Nullable Integer sessions,
             int contendedLocks,
             List<Lock> contended,
             List<LockRates.Second> rates) {}
@@ -43,7 +82,9 @@ final class Views {
             @Nullable Lock lock,
             @Nullable Double usualSeconds,
             List<Wait> suspectedCycle,
-            List<Happened> events) {}
+            List<Happened> events,
+            boolean mayReadHistory,
+            boolean mayUnlock) {}
 
     record Lock(
             String name,
@@ -53,19 +94,18 @@ final class Views {
             long waitedSeconds,
             List<Claim> holders,
             List<Claim> waiters) {
-        static Lock of(LockView lock, long waitedSeconds) {
-            return of(
-                    lock, waitedSeconds, lock.waiters().stream().map(Claim::of).toList());
+        static Lock of(Labels labels, LockView lock, long waitedSeconds) {
+            return of(labels, lock, waitedSeconds, Claim.all(labels, lock.waiters()));
         }
 
-        static Lock of(LockView lock, long waitedSeconds, List<Claim> waiters) {
+        static Lock of(Labels labels, LockView lock, long waitedSeconds, List<Claim> waiters) {
             return new Lock(
                     lock.name(),
                     lock.capacity(),
                     lock.available(),
                     lock.waiting(),
                     waitedSeconds,
-                    lock.holders().stream().map(Claim::of).toList(),
+                    Claim.all(labels, lock.holders()),
                     waiters);
         }
     }
@@ -81,15 +121,15 @@ final class Views {
             boolean parked,
             boolean kept,
             List<String> alsoHolds) {
-        static Claim of(ClaimView claim) {
-            return of(claim, List.of());
+        static List<Claim> all(Labels labels, List<ClaimView> claims) {
+            return claims.stream().map(claim -> of(labels, claim, List.of())).toList();
         }
 
         /** Describes a claim of a client that also holds other locks, for which others wait. */
-        static Claim of(ClaimView claim, List<String> alsoHolds) {
+        static Claim of(Labels labels, ClaimView claim, List<String> alsoHolds) {
             return new Claim(
                     Long.toHexString(claim.session()),
-                    Client.of(claim.label()),
+                    labels.client(claim.label()),
                     claim.permits(),
                     claim.token(),
                     claim.seconds(),
@@ -102,8 +142,8 @@ final class Views {
     }
 
     record Wait(Client client, String lock) {
-        static Wait of(Event.Wait wait) {
-            return new Wait(Client.of(wait.actor()), wait.name());
+        static Wait of(Labels labels, Event.Wait wait) {
+            return new Wait(labels.client(wait.actor()), wait.name());
         }
     }
 
@@ -118,10 +158,10 @@ final class Views {
             int claims,
             List<String> holds,
             List<String> waitsFor) {
-        static Session of(SessionView session, List<SessionClaim> claims) {
+        static Session of(Labels labels, SessionView session, List<SessionClaim> claims) {
             return new Session(
                     Long.toHexString(session.id()),
-                    Client.of(session.label()),
+                    labels.client(session.label()),
                     session.kind() == SessionKind.TIMED ? "native" : "connection",
                     session.ageNanos() / NANOS_PER_SECOND,
                     secondsLeft(session.leftNanos()),
@@ -161,7 +201,11 @@ final class Views {
             @Nullable Double heldSeconds,
             @Nullable Integer exitStatus,
             @Nullable String detail) {
-        static Happened of(HistoryEvent event) {
+        static List<Happened> all(Labels labels, List<HistoryEvent> events) {
+            return events.stream().map(event -> of(labels, event)).toList();
+        }
+
+        private static Happened of(Labels labels, HistoryEvent event) {
             return new Happened(
                     event.number(),
                     event.timeMillis(),
@@ -169,7 +213,7 @@ final class Views {
                     event.title(),
                     event.isProblem(),
                     event.lock().isEmpty() ? null : event.lock(),
-                    event.client().isEmpty() ? null : Client.of(event.client()),
+                    event.client().isEmpty() ? null : labels.client(event.client()),
                     event.heldMillis() == HistoryEvent.NONE ? null : event.heldMillis() / 1e3,
                     event.exitStatus() == HistoryEvent.NONE ? null : event.exitStatus(),
                     event.detail().isEmpty() ? null : event.detail());

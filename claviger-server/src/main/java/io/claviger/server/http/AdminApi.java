@@ -1,6 +1,9 @@
 package io.claviger.server.http;
 
+import static io.claviger.server.http.RequestFilter.caller;
+
 import io.claviger.server.admin.Console;
+import io.claviger.server.admin.DeniedException;
 import io.claviger.server.admin.LockFilter;
 import io.claviger.server.admin.LockSort;
 import io.claviger.server.security.Backlog;
@@ -29,7 +32,7 @@ final class AdminApi {
     private static final String CONSOLE_FILES = "/io/claviger/server/console/";
 
     /** The files of the console. They contain no data, so they need no password. */
-    private static final Set<String> FILES = Set.of(
+    static final Set<String> FILES = Set.of(
             "/",
             "/console.css",
             "/icon.svg",
@@ -111,40 +114,54 @@ final class AdminApi {
         routes.head(READY, ready);
         routes.head(SERVING, serving);
         routes.get(METRICS, this::metrics);
+        routes.get(API + "identity", context -> answer(context, 200, console.identity(caller(context))));
         routes.get(
-                API + "server", asked(context -> console.server(number(context, "rates_after", 0), threads(context))));
+                API + "server",
+                asked(context -> console.server(caller(context), number(context, "rates_after", 0), threads(context))));
         routes.get(
                 API + "overview",
-                asked(context -> console.overview(number(context, "rates_after", 0), threads(context))));
+                asked(context ->
+                        console.overview(caller(context), number(context, "rates_after", 0), threads(context))));
         routes.get(
                 API + "locks",
                 asked(context -> console.locks(
+                        caller(context),
                         text(context, "q"),
                         constant(context, "show", LockFilter.ALL),
                         constant(context, "sort", LockSort.WAITERS),
                         page(context),
                         threads(context))));
-        routes.get(API + "lock", asked(context -> console.lock(required(context, "name"))));
+        routes.get(API + "lock", asked(context -> console.lock(caller(context), required(context, "name"))));
         routes.post(
                 API + "unlock",
                 asked(context -> console.unlock(
+                        caller(context),
                         required(context, "name"),
                         number(context, "token", -1),
                         "the console at " + RequestFilter.ip(context))));
         routes.get(
                 API + "sessions",
                 asked(context -> console.sessions(
-                        text(context, "q"), isSet(context, "waiting"), page(context), threads(context))));
+                        caller(context),
+                        text(context, "q"),
+                        isSet(context, "waiting"),
+                        page(context),
+                        threads(context))));
         routes.get(
                 API + "jobs",
-                asked(context -> console.jobs(text(context, "q"), text(context, "after"), threads(context))));
-        routes.get(API + "records", asked(context -> console.records(text(context, "q"), text(context, "after"))));
+                asked(context ->
+                        console.jobs(caller(context), text(context, "q"), text(context, "after"), threads(context))));
+        routes.get(
+                API + "records",
+                asked(context -> console.records(
+                        caller(context), text(context, "q"), text(context, "after"), threads(context))));
         routes.get(
                 API + "events",
                 context -> answer(
                         context,
                         200,
                         console.events(
+                                caller(context),
                                 text(context, "lock"),
                                 text(context, "q"),
                                 isSet(context, "problems"),
@@ -178,8 +195,9 @@ final class AdminApi {
         String accepted = Objects.requireNonNullElse(context.header("Accept"), "");
         String type = accepted.contains("application/openmetrics-text") ? OPEN_METRICS : PROMETHEUS;
         Executor threads = threads(context);
-        context.future(() -> within(console.metrics(type, threads))
-                .thenAcceptAsync(text -> new Answer(200, type, text).answer(context), threads));
+        CompletionStage<String> page = console.metrics(caller(context), type, threads);
+        context.future(() ->
+                within(page).thenAcceptAsync(text -> new Answer(200, type, text).answer(context), threads));
     }
 
     // ------------------------------------------------------------------------------------------ the API
@@ -208,6 +226,10 @@ final class AdminApi {
     }
 
     private static void fail(Context context, Throwable failure) {
+        if (failure.getCause() instanceof DeniedException denied) {
+            Answer.denied(denied).answer(context);
+            return;
+        }
         if (failure.getCause() instanceof RejectedExecutionException refused) {
             Answer.error(503, refused.getMessage() + ". try again later").answer(context);
             return;

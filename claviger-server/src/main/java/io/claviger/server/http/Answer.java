@@ -1,6 +1,7 @@
 package io.claviger.server.http;
 
 import com.google.gson.JsonPrimitive;
+import io.claviger.server.admin.DeniedException;
 import io.claviger.server.security.Refusals;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.http.Context;
@@ -12,6 +13,8 @@ record Answer(int status, String contentType, String body) {
 
     static final Answer NO_COOKIE = error(401, "session cookie not found. create a new session at /session");
     static final Answer BAD_COOKIE = error(401, "session cookie invalid or expired. create a new session at /session");
+    static final Answer NO_IDENTITY =
+            new Answer(401, JSON, "{\"error\": \"the password is missing or wrong\", \"identities\": true}");
     static final Answer NOT_FOUND = status(404, 5, "Not Found");
     static final Answer NOT_ALLOWED = status(405, 12, "Method Not Allowed");
     static final Answer NO_SESSION = new Answer(409, "text/plain; charset=utf-8", "{\"error\": \"session not found\"}");
@@ -39,6 +42,10 @@ record Answer(int status, String contentType, String body) {
     static Answer status(int status, int code, String message) {
         String body = "{\"code\":" + code + ", \"message\":" + new JsonPrimitive(message) + ", \"details\":[]}";
         return new Answer(status, JSON, body);
+    }
+
+    static Answer denied(DeniedException denied) {
+        return error(denied.refusal().isAtLimit() ? 429 : 403, denied.refusal().denial());
     }
 
     static Answer session(int status, String id) {

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -147,6 +148,14 @@ public final class HttpFront implements Front {
             new LockApi(requests, calls).register(javalin.routes);
             new RecordApi(new RecordRequests(ldlm.sequencer(), loop), calls).register(javalin.routes);
         }
+    }
+
+    /** Returns the method and the path of each route, for the table of permissions. */
+    List<String> routes() {
+        return Javalin.create(this::configure).unsafe.internalRouter.allHttpHandlers().stream()
+                .filter(route -> route.endpoint.method.isHttpMethod())
+                .map(route -> route.endpoint.method.name() + " " + route.endpoint.path)
+                .toList();
     }
 
     private ServerConnector connector(Server server) {

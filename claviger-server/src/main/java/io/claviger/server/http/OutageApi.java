@@ -30,7 +30,7 @@ record OutageApi(Supplier<String> reason, Optional<Console> console) {
         } else if (AdminApi.isProtected(path)) {
             JsonObject body = new JsonObject();
             body.addProperty("error", reason.get());
-            body.add("nodes", new Gson().toJsonTree(console.get().nodeStates()));
+            body.add("nodes", new Gson().toJsonTree(console.get().nodeStates(RequestFilter.caller(context))));
             new Answer(503, Answer.JSON, body.toString()).refuse(context);
         } else {
             AdminApi.probeWithoutLeader(path)

@@ -166,7 +166,7 @@ final class RequestFilter {
             // another.
             String message = "the password is missing or wrong";
             Problem.UNAUTHORIZED
-                    .or(Answer.error(401, message), context.path(), message)
+                    .or(identities ? Answer.NO_IDENTITY : Answer.error(401, message), context.path(), message)
                     .refuse(context);
             return;
         }

@@ -8,6 +8,7 @@ import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
+import io.claviger.server.admin.DeniedException;
 import io.claviger.server.http.RestSessions.Question;
 import io.claviger.server.security.Backlog;
 import io.javalin.config.RoutesConfig;
@@ -23,8 +24,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -74,6 +77,9 @@ final class RestApi {
         routes.head("/openapi.json", this::describe);
         routes.after(this::refreshCookie);
         routes.exception(BadBodyException.class, (bad, context) -> bad.answer().answer(context));
+        routes.exception(
+                DeniedException.class,
+                (denied, context) -> Answer.denied(denied).answer(context));
         routes.exception(MethodNotAllowedResponse.class, RestApi::notAllowed);
         routes.exception(
                 HttpResponseException.class,
@@ -89,7 +95,7 @@ final class RestApi {
             return;
         }
         String id = SessionCookie.of(context);
-        RestSession session = id == null ? null : sessions.find(id);
+        RestSession session = id == null ? null : sessions.find(RequestFilter.caller(context), id);
         if (session != null && session.begin()) {
             context.attribute(SESSION, session);
             Request.addCompletionListener(RequestFilter.jetty(context), failure -> session.finish(System.nanoTime()));
@@ -110,8 +116,9 @@ final class RestApi {
     }
 
     private void openSession(Context context) {
-        context.future(() -> sessions.create(RequestFilter.ip(context))
-                .thenAccept(created -> created.ifPresentOrElse(
+        CompletionStage<Optional<RestSession>> opening =
+                sessions.create(RequestFilter.caller(context), RequestFilter.ip(context));
+        context.future(() -> opening.thenAccept(created -> created.ifPresentOrElse(
                         session -> {
                             context.header(SET_COOKIE, cookie.give(session.id(), Instant.now()));
                             Answer.session(201, session.id()).answer(context);
@@ -123,7 +130,7 @@ final class RestApi {
     /** Ends the session. Sends the answer after its locks are released. */
     private void endSession(Context context) {
         String id = SessionCookie.of(context);
-        RestSession session = id == null ? null : sessions.find(id);
+        RestSession session = id == null ? null : sessions.find(RequestFilter.caller(context), id);
         if (session == null) {
             (id == null ? Answer.NO_COOKIE : Answer.NO_SESSION).answer(context);
             return;

@@ -1,18 +1,21 @@
 package io.claviger.server.http;
 
+import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
 
 /** A session of the REST API. It expires when it is idle, but not while one of its requests is pending. Thread-safe. */
 final class RestSession {
     private final String id;
+    private final Caller owner;
     private final LdlmSession ldlm;
     private final long idleNanos;
     private int running;
     private long lastUseNanos;
     private boolean ended;
 
-    RestSession(String id, LdlmSession ldlm, long idleNanos, long nowNanos) {
+    RestSession(String id, Caller owner, LdlmSession ldlm, long idleNanos, long nowNanos) {
         this.id = id;
+        this.owner = owner;
         this.ldlm = ldlm;
         this.idleNanos = idleNanos;
         this.lastUseNanos = nowNanos;
@@ -21,6 +24,11 @@ final class RestSession {
     /** Returns the secret id, which the client sends in a cookie. */
     String id() {
         return id;
+    }
+
+    /** Returns whether a caller has the identity that opened this session. */
+    boolean belongsTo(Caller caller) {
+        return owner.isSameAs(caller);
     }
 
     /** Returns the session of LDLM. Only the engine's thread may use it. */

@@ -1,5 +1,8 @@
 package io.claviger.server.http;
 
+import io.claviger.engine.Event;
+import io.claviger.server.access.Caller;
+import io.claviger.server.admin.DeniedException;
 import io.claviger.server.ldlm.LdlmReply;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
@@ -21,6 +24,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Manages the sessions of the REST API, and passes their requests to the engine. Thread-safe. */
@@ -56,7 +61,10 @@ final class RestSessions {
     void start() {
         checks = loop.executor()
                 .scheduleWithFixedDelay(
-                        () -> longestUnused(Integer.MAX_VALUE).forEach(this::endIfExpired), 1, 1, TimeUnit.SECONDS);
+                        () -> longestUnused(any -> true, Integer.MAX_VALUE).forEach(this::endIfExpired),
+                        1,
+                        1,
+                        TimeUnit.SECONDS);
     }
 
     /** Ends the checks for expired sessions. */
@@ -69,43 +77,60 @@ final class RestSessions {
 
     /**
      * Opens a session with a random secret id. Many scripts never end their sessions. So if there are too many, the new
-     * one replaces a session without locks. The result is empty if all have locks.
+     * one replaces a session without locks, if possible one of the same identity. The result is empty if all have locks.
      *
      * @param ip the client's IP address, not its host name
      */
-    CompletionStage<Optional<RestSession>> create(String ip) {
-        if (open.size() < HttpLimits.MAX_SESSIONS) {
-            return CompletableFuture.completedFuture(Optional.of(add(ip)));
+    CompletionStage<Optional<RestSession>> create(Caller caller, String ip) {
+        synchronized (open) {
+            if (open.size() < HttpLimits.MAX_SESSIONS) {
+                return CompletableFuture.completedFuture(Optional.of(add(caller, ip)));
+            }
         }
-        return ldlm.firstWithoutLocks(longestUnused(MAX_SEARCHED), RestSession::ldlm)
+        List<RestSession> candidates = Stream.concat(
+                        longestUnused(session -> session.belongsTo(caller), MAX_SEARCHED).stream(),
+                        longestUnused(any -> true, MAX_SEARCHED).stream())
+                .toList();
+        return ldlm.firstWithoutLocks(candidates, RestSession::ldlm)
                 .thenApply(found -> found.filter(RestSession::endIfUnused).map(replaced -> {
                     release(replaced);
-                    return add(ip);
+                    return add(caller, ip);
                 }));
     }
 
-    private List<RestSession> longestUnused(int most) {
+    private List<RestSession> longestUnused(Predicate<RestSession> wanted, int most) {
         synchronized (open) {
-            return open.values().stream().limit(most).toList();
+            return open.values().stream().filter(wanted).limit(most).toList();
         }
     }
 
-    private RestSession add(String ip) {
+    private RestSession add(Caller caller, String ip) {
         byte[] id = new byte[ID_BYTES];
         random.nextBytes(id);
         String address = Network.of(new InetSocketAddress(ip, 0));
         // There is no connection to close: if the outcome of a request is unknown, the method ask ends the session.
-        LdlmSession session = ldlm.newSession("LDLM REST client at " + ip, address, () -> {});
-        RestSession opened = new RestSession(HexFormat.of().formatHex(id), session, idleNanos, System.nanoTime());
+        LdlmSession session = ldlm.newSession(caller, "LDLM REST client at " + ip, address, () -> {});
+        RestSession opened =
+                new RestSession(HexFormat.of().formatHex(id), caller, session, idleNanos, System.nanoTime());
         open.put(opened.id(), opened);
         return opened;
     }
 
-    /** Returns the session with the given id; null if it does not exist or has expired. */
+    /**
+     * Returns the session with the given id; null if it does not exist or has expired.
+     *
+     * @throws DeniedException if it belongs to another identity (A2)
+     */
     @Nullable
-    RestSession find(String id) {
+    RestSession find(Caller caller, String id) {
         RestSession session = open.get(id);
-        return session == null || endIfExpired(session) ? null : session;
+        if (session == null || endIfExpired(session)) {
+            return null;
+        }
+        if (!session.ldlm().accepts(caller)) {
+            throw new DeniedException(ldlm.gate().foreignSession(caller));
+        }
+        return session;
     }
 
     private boolean endIfExpired(RestSession session) {
@@ -165,6 +190,11 @@ final class RestSessions {
             public void unavailable(String why) {
                 response.completeExceptionally(new IllegalStateException(why));
             }
+
+            @Override
+            public void denied(Event.Rejected refusal) {
+                response.completeExceptionally(new DeniedException(refusal));
+            }
         })));
         return new Asked<>(response, () -> withdrawal.thenAccept(loop::run));
     }
@@ -180,6 +210,9 @@ final class RestSessions {
                             }
                             if (failure == null) {
                                 return form.apply(answer);
+                            }
+                            if (failure instanceof DeniedException denied) {
+                                return Answer.denied(denied);
                             }
                             // Withdraw the request first, because the server may be configured to keep the locks of
                             // ended sessions.

@@ -16,6 +16,7 @@ class ClientTest {
                 "db1 pid 4711 com.example.Main           | com.example.Main | db1           | -",
                 "LDLM client 10.0.0.7:4711               | LDLM client      | 10.0.0.7:4711 | -",
                 "LDLM REST client at [::1]:4711          | LDLM REST client | [::1]:4711    | -",
+                "HTTP client at 10.0.0.7                 | HTTP client      | 10.0.0.7      | -",
                 "/127.0.0.1:4711                         | text client      | 127.0.0.1:4711 | -",
                 "payroll                                 | payroll          | -             | -",
                 "cafe                                    | cafe             | -             | -",
@@ -24,5 +25,24 @@ class ClientTest {
         assertThat(Client.of(label))
                 .extracting(Client::program, Client::host, Client::user)
                 .containsExactly(program, host, user);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            nullValues = "-",
+            value = {
+                "billing: ada@db1 pid 4711 export.py | billing | export.py   | db1",
+                "ci-2.eu: /127.0.0.1:4711            | ci-2.eu | text client | 127.0.0.1:4711",
+                "billing: ops: payroll               | billing | ops: payroll | -",
+                "root@db1 pid 1 echo: x              | -       | echo: x     | db1",
+                "10.0.0.7:4711                       | -       | text client | 10.0.0.7:4711",
+            })
+    void onlyAServerWithAnAccessFileReadsAnIdentityFromALabel(
+            String label, String identity, String program, String host) {
+        assertThat(Labels.WITH_IDENTITY.client(label))
+                .extracting(Client::label, Client::identity, Client::program, Client::host)
+                .containsExactly(label, identity, program, host);
+        assertThat(Labels.PLAIN.client(label)).isEqualTo(Client.of(label));
     }
 }

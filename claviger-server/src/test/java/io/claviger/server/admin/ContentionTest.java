@@ -28,7 +28,7 @@ class ContentionTest {
     /** Returns the locks that the shown waiters also hold, as {@code lock: [others]}. */
     private static Stream<String> links(Blocked... locks) {
         return new Contention(new State(0, 0, 0, 0, 0), locks.length, Arrays.asList(locks))
-                .describe().stream()
+                .describe(Labels.PLAIN).stream()
                         .flatMap(
                                 lock -> lock.waiters().stream().map(waiter -> lock.name() + ": " + waiter.alsoHolds()));
     }

@@ -6,6 +6,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.LdlmConfig;
+import io.claviger.server.access.Caller;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
 import io.claviger.server.ldlm.LdlmSessions;
@@ -33,7 +34,8 @@ class RestSessionTest {
     private final LdlmSessions ldlm = new LdlmSessions(
             new Gate(unused(), new History()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
 
-    private final RestSession session = new RestSession("id", ldlm.newSession("test", "", () -> {}), IDLE, 0);
+    private final RestSession session = new RestSession(
+            "id", Caller.UNRESTRICTED, ldlm.newSession(Caller.UNRESTRICTED, "test", "", () -> {}), IDLE, 0);
 
     @AfterEach
     void stop() {
@@ -92,7 +94,7 @@ class RestSessionTest {
         for (int i = first.size(); i < HttpLimits.MAX_SESSIONS; i++) {
             created(sessions);
         }
-        assertThat(sessions.find(first.get(1).id())).isNotNull();
+        assertThat(sessions.find(Caller.UNRESTRICTED, first.get(1).id())).isNotNull();
 
         created(sessions);
 
@@ -101,7 +103,10 @@ class RestSessionTest {
     }
 
     private static RestSession created(RestSessions sessions) {
-        return sessions.create("test").toCompletableFuture().join().orElseThrow();
+        return sessions.create(Caller.UNRESTRICTED, "test")
+                .toCompletableFuture()
+                .join()
+                .orElseThrow();
     }
 
     private void lock(RestSessions sessions, RestSession owner) {
