@@ -2,15 +2,15 @@
 import {events, jobs, locks, records, sessions} from './lists.js';
 import {Release, lock} from './lock.js';
 import {overview} from './overview.js';
-import {Copy} from './parts.js';
+import {Copy, Roles} from './parts.js';
 import {html, render} from './preact.js';
 import {Outage, server} from './server.js';
-import {load, now, signIn, start, state, update} from './state.js';
+import {hasPassword, load, now, signIn, signOut, start, state, update} from './state.js';
 import {clock, shown} from './text.js';
 
 /**
  * A view has the path of its request, its content and the command that shows the same. A list also names the field with
- * its rows, and their key.
+ * its rows, and their key. A view that needs a role has a denial, which is empty if the caller has the role.
  */
 const views = {overview, locks, lock, jobs, sessions, records, server, events};
 const KEYS = [['/', 'search'], ['j k', 'move'], ['↵', 'open'], ['esc', 'back']];
@@ -56,15 +56,26 @@ const Full = () => html`<div class="banner" role="alert"><span>${state.full} Hol
 const Refused = () => html`<div class="center"><h1>The server refused the request</h1><p class="dim">${shown(state.problem)}</p>
   <a class="more" href="#/">Overview</a></div>`;
 
+const Denied = () => html`<div class="center"><h1>Not available to ${state.me.name}</h1><p class="dim">${shown(state.denied)}.</p>
+  <${Roles} /><a class="more" href="#/">Overview</a></div>`;
+
+function Caller() {
+  const {name, allow} = state.me;
+  const roles = Object.entries(allow).map(([pattern, words]) => `${pattern}: ${words.join(', ')}`).join('\n');
+  return html`<span class="me one" title=${`Signed in as ${name}\n${roles}`}>${name}</span>
+    ${hasPassword() && html`<button class="copy" onclick=${signOut}>Sign out</button>`}`;
+}
+
 function Header() {
   const current = state.route.view === 'lock' ? 'locks' : state.route.view;
-  const tabs = Object.entries(views).filter(([, {tab}]) => tab).map(([name, {tab}]) =>
+  const tabs = Object.entries(views).filter(([, {tab, denial}]) => tab && !(state.me && denial?.())).map(([name, {tab}]) =>
     html`<a href=${'#/' + (name === 'overview' ? '' : name)} aria-current=${name === current ? 'page' : undefined}>
       ${typeof tab === 'function' ? tab() : tab}</a>`);
   return html`<header><a class="brand" href="#/">
       <${Icon} d="M8.5 7.5 14 2m-2.5 2.5 2 2M9.5 10.5a3.5 3.5 0 1 1-7 0 3.5 3.5 0 0 1 7 0" />Claviger</a>
-    <nav>${!state.signIn && tabs}</nav>
-    <div class="server"><span class="w1">${location.host}</span><span class="w1">${clock(now())} UTC</span>
+    <nav>${!state.signIn && (state.me || state.outage || state.lost || state.problem) && tabs}</nav>
+    <div class="server"><span class=${state.me?.name ? 'w2' : 'w1'}>${location.host}</span><span class="w1">${clock(now())} UTC</span>
+      ${state.me?.name && html`<${Caller} />`}
       <button class="icon" title="Light or dark" aria-label="Light or dark" onclick=${switchTheme}>
         <${Icon} d="M8 2.5a5.5 5.5 0 1 0 0 11zM8 2.5a5.5 5.5 0 0 1 0 11" /></button></div></header>`;
 }
@@ -73,11 +84,11 @@ const Footer = ({command}) => html`<footer><span class="mono one">${shown(comman
   <span class="keys">${KEYS.map(([key, text]) => html`<span><kbd>${key}</kbd>${text}</span>`)}</span></footer>`;
 
 function App() {
-  const {data, dialog, lost, outage, problem, route} = state;
+  const {data, denied, dialog, lost, outage, problem, route} = state;
   const view = views[route.view];
   return html`<${Header} />${lost ? html`<${Lost} />` : state.full && !state.signIn && html`<${Full} />`}
     <main>${state.signIn ? html`<${SignIn} />` : outage ? html`<${Outage} outage=${outage} />`
-      : problem ? html`<${Refused} />` : data && view.content()}</main>
+      : denied ? html`<${Denied} />` : problem ? html`<${Refused} />` : data && view.content()}</main>
     ${data && html`<${Footer} command=${view.command()} />`}${dialog && html`<${Release} />`}`;
 }
 

@@ -1,5 +1,5 @@
 // The lists: locks, jobs, sessions, records and events. The server searches, sorts and pages.
-import {Chip, Command, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Search, Table, Who, url} from './parts.js';
+import {Chip, Command, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Search, Table, Who, isAdministrator, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
 import {clock, command, count, details, many, person, plain, shown, size, span, stamp, whole} from './text.js';
@@ -9,6 +9,11 @@ const parameter = key => state.route.p.get(key) ?? '';
 /** The beginning of a list: its title, the search field and the filters. */
 const Top = ({title, label, children, end}) => html`<div class="top"><h1>${title}</h1><${Search} label=${label} />
   <div class="chips">${children}</div>${end}</div>`;
+
+const Example = ({text}) => isAdministrator() && html`<${Command} text=${text} />`;
+
+/** The denial of a view that would always be empty without the role read. */
+const unlessReadsSome = what => () => state.me.reads_some ? '' : `To see ${what}, an identity needs the role read`;
 
 /** A time that the server counts down. */
 const left = seconds => seconds == null ? '' : whole(seconds * 1000 - lasting(0));
@@ -99,7 +104,7 @@ export const jobs = {
       return html`${top}${parameter('q') ? html`<${Nothing} what="job" where="Only the beginning of the name is searched." />`
         : html`<div class="center"><h1>No one-time job has run</h1>
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
-            <${Command} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
+            <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
     }
     return html`${top}<${Table} columns=${[[''], ['w1', '18%'], ['', 120], ['w1', '18%'], ['w1', 88], ['w2', 128], ['w1', 96]]}
         head=${[['', 'Job'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['w2', 'Started (UTC)'], ['num w1', 'Duration']]}>
@@ -130,6 +135,7 @@ function SessionRow({session}) {
 
 export const sessions = {
   tab: 'Sessions',
+  denial: unlessReadsAll('the sessions'),
   path: ({p}) => 'sessions?' + p,
   list: 'sessions',
   key: 'id',
@@ -155,18 +161,19 @@ export const sessions = {
 
 export const records = {
   tab: 'Records',
+  denial: unlessReadsSome('records'),
   path: ({p}) => 'records?' + p,
   list: 'records',
   key: 'key',
   command: () => command('claviger kv list' + url(), parameter('q')),
   content() {
     const {data} = state;
-    const top = html`<${Top} title="Records" label="First characters of the key"><span class="dim">${many(data.total, 'record')} in all</span><//>`;
+    const top = html`<${Top} title="Records" label="First characters of the key"><span class="dim">${many(data.total, 'record')} ${state.me.reads_all ? 'in all' : `that ${state.me.name} may see`}</span><//>`;
     if (!data.records.length) {
       return html`${top}${parameter('q') ? html`<${Nothing} what="record" where="Only the beginning of the key is searched." />`
         : html`<div class="center"><h1>No record is stored</h1>
             <p class="dim">Records are small values beside the locks, for the state of jobs.</p>
-            <${Command} text=${`claviger kv put${url()} jobs/last-run "$(date)"`} /></div>`}`;
+            <${Example} text=${`claviger kv put${url()} jobs/last-run "$(date)"`} /></div>`}`;
     }
     return html`${top}<${Table} columns=${[[''], ['', 96], ['w1', 176], ['w1', 112]]}
         head=${[['', 'Key'], ['num', 'Size'], ['num w1', 'Version'], ['num w1', 'Ends in']]}>
@@ -204,6 +211,7 @@ function Pause() {
 
 export const events = {
   tab: 'Events',
+  denial: unlessReadsSome('events'),
   path: ({p}) => 'events?' + p,
   list: 'events',
   key: 'number',

@@ -9,12 +9,16 @@ const SHOWN_GRANTS = 5;
 const READERS = 2 ** 31 - 1;
 const isReadWrite = lock => lock.capacity === READERS;
 
+/** The server sends one wait without a client for the locks of a circle that the caller may not see. */
+const waitsFor = ({client, lock}) => !client.label && lock === '(hidden)' ? 'other clients wait for locks that you may not see'
+  : `${plain(client)} waits for ${lock}`;
+
 /** One sentence: who holds the lock, whether that is normal, and who waits. */
 function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
   const [holder] = lock.holders;
   const waits = lock.waiting ? `, and ${many(lock.waiting, 'client waits', 'clients wait')} for it.` : '; no client waits for it.';
   if (circle.length) {
-    return circle.map(wait => `${plain(wait.client)} waits for ${wait.lock}`).join(', ') + ': it seems that none of them can go on.';
+    return circle.map(waitsFor).join(', ') + ': it seems that none of them can go on.';
   }
   if (!holder) return `No client holds this lock now${waits}`;
   const held = lasting(holder.seconds);
@@ -35,14 +39,15 @@ function why({lock, usual_seconds: usual, suspected_cycle: circle}) {
     + `${times >= UNUSUAL ? `, ${count(times)} times longer than usual` : ''}${waits}`;
 }
 
-const canStop = claim => !claim.parked && !claim.kept && !claim.revoked;
+const canStop = claim => state.data.may_unlock && !claim.parked && !claim.kept && !claim.revoked;
 const Client = ({client}) => html`<td title=${client.label}><${Who} client=${client} /></td><td class="dim w1">${person(client)}</td>`;
 
 function Holders({lock}) {
   const several = lock.holders.length > 1;
   const hidden = unlisted(lock);
+  const buttons = several && state.data.may_unlock;
   // The button needs the room of the lease on a phone.
-  const wide = several ? 'w1' : '';
+  const wide = buttons ? 'w1' : '';
   const held = count(lock.capacity - lock.available);
   const title = lock.capacity > 1 && !isReadWrite(lock) ? `Holders: ${held} of ${count(lock.capacity)} permits`
     : several ? 'Holders: ' + held : 'Holder';
@@ -50,11 +55,11 @@ function Holders({lock}) {
   const button = claim => canStop(claim) && html`<button class="copy bad" onclick=${() => askToStop(claim)}
     aria-label=${'Force release of ' + plain(claim.client)}>Release…</button>`;
   return html`<section><h2>${title}</h2>
-    <${Table} columns=${[[''], ['w1', 176], ['', 104], [wide, 128], ['w1', 168], ...several ? [['', 96]] : []]}
-        head=${[['', 'Client'], ['w1', 'Process'], ['num', 'Held for'], ['num ' + wide, 'Lease left'], ['num w1', 'Token'], ...several ? [['', '']] : []]}>
+    <${Table} columns=${[[''], ['w1', 176], ['', 104], [wide, 128], ['w1', 168], ...buttons ? [['', 96]] : []]}
+        head=${[['', 'Client'], ['w1', 'Process'], ['num', 'Held for'], ['num ' + wide, 'Lease left'], ['num w1', 'Token'], ...buttons ? [['', '']] : []]}>
       <tbody>${lock.holders.map(claim => html`<tr key=${claim.token}><${Client} client=${claim.client} />
         <td class="num">${whole(lasting(claim.seconds))}</td><td class=${'num ' + wide}>${left(claim)}</td>
-        <td class="num dim w1">${claim.token}</td>${several && html`<td class="num">${button(claim)}</td>`}</tr>`)}</tbody><//>
+        <td class="num dim w1">${claim.token}</td>${buttons && html`<td class="num">${button(claim)}</td>`}</tr>`)}</tbody><//>
     ${hidden > 0 && html`<p class="pager">Newer holders have ${many(hidden, 'more permit')}.</p>`}</section>`;
 }
 
@@ -80,12 +85,13 @@ function Past({name, events, holders}) {
       <div><div class=${event.problem && 'bad'}>${event.title}</div>
         <div class="dim">${event.client && html`<${Who} client=${event.client} />`}${details(event) && html`, ${shown(details(event))}`}</div></div></li>`)}</ul>
     ${events.length ? html`<a class="more" href=${'#/events?' + new URLSearchParams({lock: name})}>All events of this lock</a>`
-      : html`<p class="note">No earlier events. Grants of less than a second are not recorded.</p>`}</section>`;
+      : html`<p class="note">${state.data.may_read_history ? 'No earlier events. Grants of less than a second are not recorded.'
+        : 'To see earlier events, an identity needs the role read for this lock.'}</p>`}</section>`;
 }
 
 export const lock = {
   path: ({argument}) => 'lock?' + new URLSearchParams({name: argument}),
-  command: () => command(`claviger ${state.data.in_use ? 'why' : 'history'}${url()}`, state.route.argument),
+  command: () => command(`claviger ${state.data.in_use || !state.data.may_read_history ? 'why' : 'history'}${url()}`, state.route.argument),
   title: () => state.route.argument,
   content() {
     const {lock, events} = state.data;

@@ -1,6 +1,6 @@
 // The first view: which locks block other clients, by the waiting time that they cause.
 import {LockCharts} from './charts.js';
-import {First, Lock, Revoked, Table, Who, url, unlisted} from './parts.js';
+import {First, Lock, Revoked, Roles, Table, Who, url, unlisted} from './parts.js';
 import {html} from './preact.js';
 import {lasting, state, toLock} from './state.js';
 import {count, many, shown, whole} from './text.js';
@@ -87,11 +87,13 @@ export const overview = {
   path: () => 'overview?rates_after=' + (state.rates.at(-1)?.time_millis ?? 0),
   list: 'contended',
   key: 'name',
-  command: () => 'claviger top' + url(),
+  command: () => (state.me.reads_all ? 'claviger top' : 'claviger ls') + url(),
   content() {
     const {data, rates} = state;
     if (!data.locks && !rates.some(second => second.grants)) return html`<${First} />`;
-    const held = `${many(data.locks, 'lock is', 'locks are')} held. ${many(data.sessions, 'session is', 'sessions are')} open.`;
+    const all = state.me.reads_all;
+    const held = all ? `${many(data.locks, 'lock is', 'locks are')} held. ${many(data.sessions, 'session is', 'sessions are')} open.`
+      : `${many(data.locks, 'lock')} that ${state.me.name} may see ${data.locks === 1 ? 'is' : 'are'} held.`;
     const hidden = data.contended_locks - data.contended.length;
     return html`<div class="split"><div>
       <h1 class="lead">${data.waiters ? `${many(data.waiters, 'client waits', 'clients wait')} for ${many(data.contended_locks, 'lock')}`
@@ -99,6 +101,6 @@ export const overview = {
       <p class="sub">${data.locks ? held : 'No lock is held now.'}</p>
       ${data.contended.some(lock => lock.waited_seconds) && html`<${Tree} />`}
       ${hidden > 0 && html`<a class="more" href="#/locks?show=waited">${many(hidden, 'more lock')} with waiters</a>`}
-    </div><aside><${LockCharts} /></aside></div>`;
+    </div><aside><${all ? LockCharts : Roles} /></aside></div>`;
   },
 };

@@ -15,7 +15,7 @@ export function Name({text, href}) {
 
 export const Lock = ({name}) => html`<${Name} text=${name} href=${toLock(name)} />`;
 
-export const Who = ({client}) => html`${shown(client.program)}
+export const Who = ({client}) => html`${client.identity && html`<span class="identity">${client.identity}</span>${' '}`}${shown(client.program)}
   ${client.host && html`<span class="dim">${' on '}${shown(client.host)}</span>`}`;
 
 /** Marks a holder whose lock was revoked, and who has not stopped yet. */
@@ -43,7 +43,7 @@ export const Command = ({text}) => text && html`<div class="cmd">
 
 /** The option that lets a command reach this server, if the default does not. */
 export function url() {
-  const port = state.server?.ports.find(each => each.protocol === 'text')?.address.split(':').pop();
+  const port = String(state.me?.port ?? '');
   const local = /^(localhost|127\..*|\[::1\])$/.test(location.hostname);
   return !port || local && port === '7654' ? '' : ' --url ' + quote(location.hostname + (port === '7654' ? '' : ':' + port));
 }
@@ -78,8 +78,21 @@ export const Onward = ({first, firstLabel, next, nextLabel}) => html`<div class=
 export const Nothing = ({what, where}) => html`<div class="center"><h1>No ${what} matches</h1><p class="dim">${where}</p>
   <a class="more" href=${'#/' + state.route.view}>Clear search and filters</a></div>`;
 
-/** The page of a server that nobody uses yet. */
-export const First = () => html`<div class="center"><h1>No lock is held</h1>
+/** The denial of a view that needs the role read on all names; empty if the caller has it. */
+export const unlessReadsAll = what => () => state.me.reads_all ? '' : `To see ${what}, an identity needs the role read for '*'`;
+
+/** The caller's patterns with their roles. */
+export const Roles = () => html`<h2>Roles of ${state.me.name}</h2><dl class="facts roles">
+  ${Object.entries(state.me.allow).map(([pattern, roles]) => html`<dt class="name">${shown(pattern)}</dt><dd>${roles.join(', ')}</dd>`)}</dl>`;
+
+/** Whether the caller may do everything. Only then is an example with an invented name sure to work. */
+export const isAdministrator = () => state.me.allow['*']?.includes('admin');
+
+/** The page without locks. */
+export const First = () => isAdministrator() ? html`<${Unused} />` : html`<div class="center"><h1>No lock is held</h1>
+  <p class="dim">Locks that ${state.me.name} may see appear here within a second.</p><${Roles} /></div>`;
+
+const Unused = () => html`<div class="center"><h1>No lock is held</h1>
   <p class="dim">${!state.full && 'The server is ready. '}Locks appear here within a second.</p>
   <h2>Hold a lock while a command runs</h2><${Command} text=${`claviger run${url()} hello -- sleep 60`} />
   <h2>In a second terminal: wait until the first command has ended</h2>

@@ -1,6 +1,6 @@
 // The server itself and, if it belongs to a cluster, the other nodes: can one of them fail now?
 import {DiskChart} from './charts.js';
-import {Table, url} from './parts.js';
+import {Table, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {lasting, now, state} from './state.js';
 import {count, many, shown, size, span, stamp, whole} from './text.js';
@@ -47,10 +47,10 @@ export function Outage({outage: {message, nodes}}) {
   const [title, ...reason] = message.split(': ');
   const capital = text => text[0].toUpperCase() + text.slice(1);
   return html`<div role="alert"><h1 class="lead bad">${capital(title)}</h1><p class="sub">${capital(reason.join(': '))}.</p>
-    <section><h2>Nodes</h2>
+    ${nodes.length > 0 && html`<section><h2>Nodes</h2>
     <${Table} columns=${[['', '20%'], [''], ['w1', '30%']]} head=${[['', 'Node'], ['', 'State'], ['w1', 'Address']]}>
       <tbody>${nodes.map(node => html`<tr key=${node.name}><td>${node.name}</td><td title=${node.state}>${capital(node.state)}</td>
-        <td class="w1 dim">${node.address}</td></tr>`)}</tbody><//></section></div>`;
+        <td class="w1 dim">${node.address}</td></tr>`)}</tbody><//></section>`}</div>`;
 }
 
 const Ports = ({ports}) => html`<section><h2>Ports</h2>
@@ -67,6 +67,7 @@ const Starts = ({events, cluster}) => html`<section><h2>${cluster ? 'Elections a
 
 export const server = {
   tab: () => state.outage || state.server?.nodes.length ? 'Cluster' : 'Server',
+  denial: unlessReadsAll('the server'),
   path: () => 'server?rates_after=' + (state.rates.at(-1)?.time_millis ?? 0),
   command: () => `claviger ${state.data.nodes.length ? 'cluster status' : 'status'}${url()}`,
   content() {

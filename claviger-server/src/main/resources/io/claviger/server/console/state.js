@@ -14,6 +14,8 @@ export const state = {
   lost: null,                    // since when there is no answer, and when the next try is
   outage: null,                  // why this node of a cluster has no leader, and the states of the nodes
   signIn: '',                    // the message above the password; empty if none is needed
+  me: null,                      // the caller with its roles; it has a name only if the server has an access file
+  denied: '',                    // why the caller may not see this view
   rates: [],                     // the seconds of the charts
   server: null,
   full: '',                      // what the server says about its full disk or memory; empty if it has room
@@ -84,12 +86,15 @@ export function search(text) {
 // ---------- The password, which the tabs of this browser share until the last one closes
 
 const PASSWORD = 'password';
+const SIGNED_OUT = false;
 const tabs = new BroadcastChannel(PASSWORD);
 const known = () => sessionStorage.getItem(PASSWORD);
 
 tabs.onmessage = ({data: told}) => {
   if (told === null) {
     if (known() !== null && !state.signIn) tabs.postMessage(known());
+  } else if (told === SIGNED_OUT) {
+    forget();
   } else if (state.signIn) {
     signIn(told);
   }
@@ -100,14 +105,31 @@ export function signIn(password) {
   load();
 }
 
-function refused(status) {
-  const first = known() === null;
-  state.signIn = first ? 'Use the password of the server.'
-    : status === 429 ? 'Too many attempts. Try again in a minute.'
-    : state.data ? 'The password of the server has changed.'
-    : 'Wrong password. The server reads it from the first line of its --password-file.';
+/** Whether the caller can sign out. A client certificate belongs to the browser. */
+export const hasPassword = () => known() !== null;
+
+export function signOut() {
+  tabs.postMessage(SIGNED_OUT);
+  forget();
+}
+
+function forget() {
   sessionStorage.removeItem(PASSWORD);
-  state.data = null;
+  Object.assign(state, {me: null, server: null, rates: []});
+  open();
+  update();
+}
+
+function refused({status, identities}) {
+  const first = known() === null;
+  const [use, changed, wrong] = identities
+    ? ['Use the password of your identity.', 'The access file no longer accepts this password.',
+      'Wrong password. Use the one that claviger access add printed for your identity.']
+    : ['Use the password of the server.', 'The password of the server has changed.',
+      'Wrong password. The server reads it from the first line of its --password-file.'];
+  state.signIn = first ? use : status === 429 ? 'Too many attempts. Try again in a minute.' : state.data || state.denied ? changed : wrong;
+  sessionStorage.removeItem(PASSWORD);
+  Object.assign(state, {me: null, server: null, data: null, dialog: null, denied: '', lost: null, rates: []});
   if (first) tabs.postMessage(null);
   update();
 }
@@ -126,12 +148,47 @@ export async function ask(path, options = {}) {
   const body = await response.json();
   if (response.ok) return body;
   const message = body.error || body.message || `status ${response.status}`;
-  throw Object.assign(new Error(message), {status: response.status, nodes: body.nodes});
+  throw Object.assign(new Error(message), {status: response.status, nodes: body.nodes, identities: body.identities});
 }
 
 /** Asks whether the server is full. The request of the view reports a lost connection, so a failure here changes nothing. */
 const shortage = () => fetch('/health/serving', {signal: AbortSignal.timeout(PATIENCE), cache: 'no-store'})
   .then(response => response.json()).then(health => health.full ? health.message : '', () => state.full);
+
+/** Takes the caller's current roles. If they have changed, the page keeps nothing that the previous ones allowed. */
+function become(me) {
+  const roles = caller => JSON.stringify([caller?.name, caller?.allow]);
+  if (roles(me) !== roles(state.me)) {
+    Object.assign(state, {data: null, dialog: null, denied: '', server: null, rates: []});
+  }
+  state.me = me;
+}
+
+/** Shows why the caller may not see this view. The server logs each refusal, so the page asks again only with other roles. */
+function deny(message) {
+  if (state.signIn) tabs.postMessage(known());
+  Object.assign(state, {denied: message, data: null, dialog: null, lost: null, outage: null, problem: '', signIn: '', full: ''});
+  update();
+}
+
+/** Asks for the caller's roles, and then for the data of a view. */
+async function fetchView(asked) {
+  // The access file may change at any time. Without one, the roles change only with a restart.
+  const me = state.me && !state.me.name && !state.lost ? state.me : await ask('identity');
+  if (asked !== state.route) return;
+  become(me);
+  const view = views[asked.view];
+  const denial = state.denied || view.denial?.();
+  if (denial) return deny(denial);
+  const [answer, server, full] = await Promise.all([
+    ask(view.path(asked)),
+    me.reads_all ? state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER) : null,
+    shortage(),
+  ]);
+  if (asked !== state.route) return;
+  state.full = full;
+  accept(answer, server);
+}
 
 /**
  * Asks for the data of the current view, and again every second. Unlike server-sent events, polling needs no connection
@@ -143,20 +200,15 @@ export async function load() {
   const begun = performance.now();
   let pause = 1000;
   try {
-    const [answer, server, full] = await Promise.all([
-      ask(views[asked.view].path(asked)),
-      state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER),
-      shortage(),
-    ]);
+    await fetchView(asked);
     if (asked !== state.route) return;
-    state.full = full;
-    accept(answer, server);
     // A server with very many locks needs time for an answer. It should not spend it all on this page.
     pause = Math.max(pause, 10 * (performance.now() - begun));
   } catch (failure) {
     if (asked !== state.route) return;
-    if (failure.status === 401 || failure.status === 429) return refused(failure.status);
-    pause = failed(failure) ?? pause;
+    if (failure.status === 401 || failure.status === 429) return refused(failure);
+    if (failure.status === 403 && state.me?.name) deny(failure.message);
+    else pause = failed(failure) ?? pause;
   }
   // Nobody looks at a hidden page, so it asks for nothing.
   if (!document.hidden) timer = setTimeout(load, pause);
@@ -178,7 +230,7 @@ function failed({status, message, nodes}) {
   let pause;
   state.outage = nodes ? {message, nodes} : null;
   if (nodes) {
-    Object.assign(state, {server: null, data: null, dialog: null, lost: null, signIn: '', full: ''});
+    Object.assign(state, {server: null, data: null, dialog: null, denied: '', lost: null, signIn: '', full: ''});
   } else if (status && status < 500) {
     state.problem = message;
   } else {
@@ -211,7 +263,7 @@ function steady(old, fresh) {
 // ---------- Start
 
 function open() {
-  Object.assign(state, {route: read(), data: null, stale: false, problem: '', paused: false, unseen: 0, dialog: null, picked: null});
+  Object.assign(state, {route: read(), data: null, stale: false, problem: '', denied: '', paused: false, unseen: 0, dialog: null, picked: null});
   load();
 }
 

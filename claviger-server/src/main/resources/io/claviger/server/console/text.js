@@ -56,8 +56,8 @@ export const command = (start, name) => !name ? start
   : name.endsWith('\n') ? `${printf(name)} | xargs -0 ${start} --`
   : start + (name.startsWith('-') ? ' -- ' : ' ') + quote(name);
 
-/** A client as "program on host". */
-export const plain = client => client.host ? `${client.program} on ${client.host}` : client.program;
+/** A client as "program on host (identity)". */
+export const plain = ({program, host, identity}) => program + (host ? ` on ${host}` : '') + (identity ? ` (${identity})` : '');
 
 /** The user and the process of a client, as far as they are known. */
 export const person = client => [client.user, client.pid && 'pid ' + client.pid].filter(Boolean).join(', ');

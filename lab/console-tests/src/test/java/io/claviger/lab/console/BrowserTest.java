@@ -129,11 +129,21 @@ abstract class BrowserTest {
 
     /** Connects a client that looks like a program on another host. */
     LockClient client(String program, String host) {
-        LockClient client =
-                RemoteConfig.parse("claviger://127.0.0.1:" + port("text") + "?connect-timeout=60s").toBuilder()
-                        .label("ada@" + host + " pid 4711 " + program)
-                        .build()
-                        .connect();
+        return connect(config(program, host));
+    }
+
+    /** Does the same as the other method, with a password. */
+    LockClient client(String password, String program, String host) {
+        return connect(config(program, host).password(password));
+    }
+
+    private RemoteConfig.Builder config(String program, String host) {
+        return RemoteConfig.parse("claviger://127.0.0.1:" + port("text") + "?connect-timeout=60s").toBuilder()
+                .label("ada@" + host + " pid 4711 " + program);
+    }
+
+    private LockClient connect(RemoteConfig.Builder config) {
+        LockClient client = config.build().connect();
         open.add(client);
         return client;
     }
