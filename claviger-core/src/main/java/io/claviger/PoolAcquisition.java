@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.Denial;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.Reasons;
@@ -57,14 +58,19 @@ final class PoolAcquisition {
         // A caller with other items should not wait for its turn to learn that.
         CompletableFuture<?> checked = record.check();
         checked.whenComplete((agreed, failure) -> {
-            if (failure != null && Callbacks.cause(failure) instanceof RejectedException && asked.cancel(true)) {
+            // The refusal of the permit names the missing role better than that of the record.
+            if (failure != null
+                    && Callbacks.cause(failure) instanceof RejectedException
+                    && !Reasons.has(failure, Denial.ROLE)
+                    && asked.cancel(true)) {
                 result.completeExceptionally(Callbacks.cause(failure));
             }
         });
         asked.whenComplete((permit, failure) -> {
             if (failure == null) {
                 permit.ifPresentOrElse(this::admitted, () -> then(checked, () -> result.complete(Optional.empty())));
-            } else if (Callbacks.cause(failure) instanceof RejectedException refusal) {
+            } else if (Callbacks.cause(failure) instanceof RejectedException refusal
+                    && !Reasons.has(refusal, Denial.ROLE)) {
                 then(checked, () -> result.completeExceptionally(explained(refusal)));
             } else if (!asked.isCancelled()) {
                 result.completeExceptionally(Callbacks.cause(failure));
