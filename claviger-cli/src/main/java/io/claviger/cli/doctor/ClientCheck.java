@@ -1,5 +1,7 @@
 package io.claviger.cli.doctor;
 
+import io.claviger.internal.Reasons;
+import io.claviger.internal.Denial;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -82,7 +84,7 @@ final class ClientCheck {
                     .forEach(node ->
                             findings.fault("The node " + node.name() + " at " + node.address() + ": " + node.state()));
         } catch (RejectedException singleServer) {
-            // There are no nodes.
+            // There are no nodes, or the client's identity may not list them.
         } catch (ClavigerException failed) {
             findings.fault(String.valueOf(failed.getMessage()));
         }
@@ -114,6 +116,10 @@ final class ClientCheck {
             }
             return true;
         } catch (ClavigerException | IllegalArgumentException failed) {
+            if (Reasons.has(failed, Denial.ROLE)) {
+                findings.ok("The server " + server + " responds, and accepts this client's identity");
+                return true;
+            }
             if (failed instanceof UnavailableException outage
                     && !RemoteAdmin.nodesOf(outage).isEmpty()) {
                 findings.fault(failed.getMessage() + ". See: claviger cluster status");
@@ -164,7 +170,7 @@ final class ClientCheck {
             lease.get().close();
             findings.ok("A lock was granted and released");
         } catch (ClavigerException failed) {
-            findings.fault(String.valueOf(failed.getMessage()));
+            report("The test of a lock", failed);
             return;
         }
         server.ifPresent(config -> compareClocks(config, start));
@@ -188,6 +194,15 @@ final class ClientCheck {
                 findings.ok("The clock agrees with that of the server");
             }
         } catch (ClavigerException failed) {
+            report("The comparison of the clocks", failed);
+        }
+    }
+
+    /** An identity with few roles is no fault. */
+    private void report(String check, ClavigerException failed) {
+        if (Reasons.has(failed, Denial.ROLE)) {
+            findings.skipped(check + " needs a role: " + failed.getMessage());
+        } else {
             findings.fault(String.valueOf(failed.getMessage()));
         }
     }
