@@ -1,7 +1,7 @@
 package io.claviger;
 
-import io.claviger.internal.Denial;
 import io.claviger.engine.Rejection;
+import io.claviger.internal.Denial;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.Callbacks;

@@ -1,7 +1,5 @@
 package io.claviger.cli.doctor;
 
-import io.claviger.internal.Reasons;
-import io.claviger.internal.Denial;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -18,6 +16,8 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
