@@ -1,0 +1,73 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.AccessServer;
+import io.claviger.server.LdlmConfig;
+import io.claviger.server.ServerConfig;
+import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.admin.Console;
+import io.claviger.server.admin.Labels;
+import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
+import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.security.Guard;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.OutageSequencer;
+import io.claviger.server.sequencer.OwnerKeys;
+import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Sends each request of {@link Route} with each role. */
+class HttpRolesTest {
+    @Test
+    void S14_eachRouteHasARow() {
+        History history = new History();
+        Gate gate = new Gate(new OutageSequencer(() -> "unused"), history);
+        MachineLoop loop = new MachineLoop(ImmediateEventExecutor.INSTANCE);
+        ServerStatus status = new ServerStatus("", "", 0, List.of(), history, ClusterControl.NONE);
+        HttpFront front = new HttpFront(
+                ServerConfig.builder().build(),
+                Guard.none(),
+                loop.executor(),
+                new LdlmSessions(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
+                Optional.of(new Console(gate, loop, status, Labels.PLAIN)));
+        assertThat(Route.all().stream().map(Route::route).distinct())
+                .containsExactlyInAnyOrderElementsOf(front.routes().stream()
+                        .filter(route -> !Calls.has(route.split(" ", 2)[1]))
+                        .toList());
+    }
+
+    @Test
+    @Tag("full")
+    void S14_eachRequestNeedsItsRole(@TempDir Path directory) {
+        SoftAssertions rows = new SoftAssertions();
+        try (AccessServer server = new AccessServer(directory, Route.FILE)) {
+            for (Route row : Route.all()) {
+                rows.assertThat(row.send(server, Route.STRANGER, "team/a").statusCode())
+                        .as("%s without a password", row)
+                        .isEqualTo(row.isPublic() ? row.status() : 401);
+                for (String identity : Route.IDENTITIES) {
+                    HttpResponse<String> answer = row.send(server, identity, "team/" + UUID.randomUUID());
+                    boolean allowed = row.isPublic() || row.allowed().contains(identity);
+                    rows.assertThat(answer.statusCode())
+                            .as("%s as %s: %s", row, identity, answer.body())
+                            .isEqualTo(allowed ? row.status() : 403);
+                    if (!allowed && !row.route().startsWith("HEAD")) {
+                        rows.assertThat(answer.body()).contains(identity + " may not ", "Add the role ");
+                    }
+                }
+            }
+        }
+        rows.assertAll();
+    }
+}

@@ -1,0 +1,201 @@
+package io.claviger.server.http;
+
+import static io.claviger.server.AccessServer.identity;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import io.claviger.engine.Command;
+import io.claviger.engine.Command.Waiting;
+import io.claviger.engine.Origin;
+import io.claviger.engine.OwnerKey;
+import io.claviger.internal.DerivedNames;
+import io.claviger.server.AccessServer;
+import io.claviger.server.TestConnection;
+import io.claviger.server.admin.Console;
+import io.claviger.wire.Request;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Names everything of one identity {@code secret-…}, and searches the answers that another identity gets. */
+@Tag("full")
+@SuppressWarnings("NullAway.Init") // The fields are set before each test.
+class HttpSecrecyTest {
+    private static final String SECRET = "secret-";
+    private static final String OWNER = SECRET + "owner";
+    private static final String TEAM = "team";
+    private static final String RUN = "format=1&attempts=1&host=HOST&token=7&state=failed&started_ms=1";
+
+    /** The hidden names sort before the visible ones, and fill more than a page. */
+    private static final int MANY = Console.PAGE + 5;
+
+    private static final List<String> LISTS = List.of(
+            "locks?sort=name",
+            "locks?sort=name&page=2",
+            "locks?q=secret",
+            "locks?show=waited",
+            "records",
+            "records?q=s",
+            "records?after=a",
+            "jobs",
+            "jobs?q=s",
+            "events",
+            "events?q=secret",
+            "events?problems=true",
+            "overview");
+
+    private final List<TestConnection> connections = new ArrayList<>();
+    private AccessServer server;
+    private long keys;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        server = new AccessServer(
+                directory,
+                identity(OWNER, SECRET + "*=admin"),
+                identity(TEAM, "team/*=admin"),
+                identity("both", "*=admin"));
+    }
+
+    @AfterEach
+    void stop() {
+        connections.forEach(TestConnection::close);
+        server.close();
+    }
+
+    private TestConnection connect(String identity, String label) {
+        TestConnection client = new TestConnection(server.text());
+        connections.add(client);
+        client.send(new Request.Open(AccessServer.password(identity), 0, label));
+        client.next();
+        return client;
+    }
+
+    private void acquire(TestConnection client, String name) {
+        client.apply(new Command.Acquire(Origin.NONE, name, new OwnerKey(0, ++keys), 1, 1, 0, Waiting.QUEUE));
+    }
+
+    /** Creates locks, waiters, items of pools, records, jobs and events. */
+    private void fill(String identity, String prefix, int count) {
+        TestConnection holder = connect(identity, prefix + "holder");
+        TestConnection waiter = connect(identity, prefix + "waiter");
+        RestClient http = Route.client(server, identity);
+        for (int i = 0; i < count; i++) {
+            String name = prefix + i;
+            acquire(holder, name);
+            acquire(waiter, name);
+            acquire(holder, DerivedNames.itemLock(name, prefix + "item"));
+            for (String key : List.of(name, DerivedNames.poolRecord(name), DerivedNames.onceRecord(name, "day"))) {
+                assertThat(http.send("PUT", "/api/v1/record?key=" + key, RUN.replace("HOST", name))
+                                .statusCode())
+                        .isEqualTo(204);
+            }
+        }
+        // Only a revoked grant is an event however short it was.
+        TestConnection administrator = TestConnection.administer(server.text(), AccessServer.password(identity));
+        connections.add(administrator);
+        for (int i = 0; i < count; i++) {
+            acquire(holder, prefix + "revoked");
+            administrator.revoke(prefix + "revoked");
+            holder.next();
+            holder.apply(new Command.Release(Origin.NONE, new OwnerKey(0, keys)));
+        }
+        assertThat(http.send("GET", "/metrics", "").statusCode()).isEqualTo(403);
+    }
+
+    private JsonObject get(String identity, String path) {
+        HttpResponse<String> answer = Route.client(server, identity).send("GET", "/api/v1/" + path, "");
+        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+        return RestClient.json(answer);
+    }
+
+    private List<String> listsWithoutTimes() {
+        return LISTS.stream()
+                .map(path -> get(TEAM, path).toString().replaceAll("(seconds|millis)\":[0-9.E-]+", ""))
+                .toList();
+    }
+
+    @Test
+    void S14_noAnswerHasAByteOfAnotherIdentity() {
+        fill(OWNER, SECRET, 3);
+        fill(TEAM, "team/", 3);
+        for (String list : List.of("locks", "records", "jobs", "events", "overview", "sessions")) {
+            assertThat(get("both", list).toString()).as(list).contains(SECRET);
+        }
+        for (Route row : Route.all()) {
+            for (String identity : List.of(TEAM, Route.STRANGER)) {
+                HttpResponse<String> answer = row.send(server, identity, "team/0");
+                assertThat(answer.headers().map() + answer.body()).as("%s", row).doesNotContain(SECRET);
+            }
+        }
+    }
+
+    @Test
+    void S14_hiddenNamesChangeNoListNoCountAndNoPage() {
+        fill(TEAM, "team/", 2);
+        List<String> alone = listsWithoutTimes();
+        fill(OWNER, SECRET, MANY);
+        assertThat(listsWithoutTimes()).isEqualTo(alone);
+        assertThat(get(TEAM, "locks").get("total").getAsInt()).isEqualTo(4);
+        assertThat(get(TEAM, "records").get("total").getAsInt()).isEqualTo(6);
+        assertThat(get(TEAM, "jobs").getAsJsonArray("jobs")).hasSize(2);
+        assertThat(get(TEAM, "events").getAsJsonArray("events")).hasSize(2);
+        JsonObject overview = get(TEAM, "overview");
+        assertThat(overview.get("waiters").getAsInt()).isEqualTo(2);
+        assertThat(overview.getAsJsonArray("contended")).hasSize(2);
+        assertThat(overview.getAsJsonArray("rates")).isEmpty();
+        assertThat(overview.keySet()).doesNotContain("sessions", "holders");
+        for (String list : List.of("records", "jobs", "events")) {
+            assertThat(get(OWNER, list).getAsJsonArray(list)).hasSize(Console.PAGE);
+            assertThat(get(OWNER, list).get("more").getAsBoolean()).isTrue();
+        }
+    }
+
+    @Test
+    void A1_aRefusalIsTheSameWhetherTheNameExistsOrNot() {
+        List<Route> named = Route.all().stream().filter(Route::hasName).toList();
+        List<String> absent = refusals(named);
+        fill(OWNER, SECRET, 1);
+        assertThat(refusals(named)).isEqualTo(absent).allMatch(answer -> answer.startsWith("403"));
+        assertThat(get(OWNER, "lock?name=" + SECRET + 0)
+                        .getAsJsonObject("lock")
+                        .get("waiting")
+                        .getAsInt())
+                .isEqualTo(1);
+    }
+
+    private List<String> refusals(List<Route> rows) {
+        return rows.stream()
+                .map(row -> row.send(server, TEAM, SECRET + 0))
+                .map(answer -> answer.statusCode() + answer.body())
+                .toList();
+    }
+
+    @Test
+    void S14_aDeadlockHidesItsOtherLocks() {
+        TestConnection first = connect("both", "first");
+        TestConnection second = connect("both", "second");
+        TestConnection hidden = connect(OWNER, SECRET + "program");
+        acquire(first, "team/a");
+        acquire(hidden, SECRET + 1);
+        acquire(second, SECRET + 2);
+        acquire(first, SECRET + 1);
+        acquire(hidden, SECRET + 2);
+        acquire(second, "team/a");
+        assertThat(get("both", "lock?name=team/a").getAsJsonArray("suspected_cycle"))
+                .hasSize(3);
+        JsonObject lock = get(TEAM, "lock?name=team/a");
+        assertThat(lock.getAsJsonArray("suspected_cycle"))
+                .map(JsonElement::getAsJsonObject)
+                .map(wait -> wait.get("lock").getAsString())
+                .containsExactly("team/a", "(hidden)");
+        assertThat(lock.toString() + get(TEAM, "overview")).doesNotContain(SECRET);
+    }
+}
