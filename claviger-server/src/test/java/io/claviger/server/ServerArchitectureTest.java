@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import io.claviger.server.sequencer.Sequencer;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,19 @@ class ServerArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("com.alipay..")
+                .check(SERVER);
+    }
+
+    @Test
+    void S14_frontsSubmitCommandsOnlyThroughTheGate() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(ROOT + ".gate", ROOT + ".sequencer", ROOT + ".durable", ROOT + ".metrics")
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "Sequencer.submit",
+                        access -> access.getName().equals("submit")
+                                && access.getTargetOwner().isAssignableTo(Sequencer.class)))
                 .check(SERVER);
     }
 
