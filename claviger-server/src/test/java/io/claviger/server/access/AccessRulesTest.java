@@ -122,13 +122,13 @@ class AccessRulesTest {
             List<Permission> permissions = IntStream.range(0, random.nextInt(12))
                     .mapToObj(line -> new Permission(
                             word.apply(4) + (random.nextBoolean() ? "*" : "a"),
-                            Set.of(Role.values()[random.nextInt(4)]),
+                            Set.of(List.of(Role.values()).get(random.nextInt(4))),
                             line))
                     .toList();
             Identity identity = new Identity("a", Credentials.NONE, permissions, Limits.NONE);
             for (int i = 0; i < 50; i++) {
                 String name = word.apply(6);
-                Role role = Role.values()[i % 4];
+                Role role = List.of(Role.values()).get(i % 4);
                 assertThat(identity.may(role, name))
                         .isEqualTo(identity.permissionFor(role, name).isPresent());
             }
