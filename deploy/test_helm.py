@@ -1,5 +1,6 @@
 """Tests the Helm chart, the certificate recipe of its manual, and the dashboard. Needs helm and openssl, but no Kubernetes."""
 
+import base64
 import http.server
 import json
 import os
@@ -120,6 +121,33 @@ class ChartTest(unittest.TestCase):
         self.assertEqual(len(self.check("preStop", [needed + 2 * ["follows"], spare])[1]), 1)
         self.assertEqual(len(self.check("preStop", [["leads", "follows", "does not answer"], spare])[1]), 1)
         self.assertEqual(len(self.check("preStop", [])[1]), 1)
+
+    def render_access(self, content, option="--set-file=access=file"):
+        (self.folder / "file").write_bytes(content)
+        return self.render("nodes=3", option)
+
+    def access_file(self, result):
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return base64.b64decode(re.search(r"access\.yaml: (\S+)", result.stdout).group(1))
+
+    def test_the_access_file_reaches_the_servers_and_changes_no_pod(self):
+        self.assertNotIn("access.yaml", self.render("nodes=3").stdout)
+        pods = set()
+        for content in [b"{}", b"\xef\xbb\xbfci:\r\n  allow: {a: lock}\r\n", b'shared: {allow: {"*": [lock, read]}}']:
+            result = self.render_access(content)
+            self.assertEqual(self.access_file(result), content)
+            pods.add(result.stdout[result.stdout.index("kind: StatefulSet") :])
+        [pod] = pods
+        for part in ["--access-file=/etc/claviger-access/", "mountPath: /etc/claviger-access\n", "secretName: claviger-access"]:
+            self.assertIn(part, pod)
+        inline = self.render_access(b"access: {ci: {allow: {a: lock}}}", "--values=file")
+        self.assertEqual(self.access_file(inline), b"ci:\n  allow:\n    a: lock")
+
+    def test_an_access_file_that_would_break_the_release_is_refused(self):
+        self.assertIn("--set-file", self.render("access=access.yaml").stderr)
+        self.assertIn("--set-file", self.render_access(b"ci: [").stderr)
+        for content in [b"shared: {}", b'shared: {allow: {"*": [lock], "a/*": [read]}}']:
+            self.assertIn("shared needs the role read", self.render_access(content).stderr)
 
     def test_the_certificate_of_the_manual_passes_strict_verifiers(self):
         recipe = re.search(r"^openssl req.*?^openssl rand.*?$", (ROOT / "docs/install.md").read_text(), re.DOTALL | re.MULTILINE).group()

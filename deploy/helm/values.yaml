@@ -13,6 +13,10 @@ image: registry.example.org/claviger:0.1.0
 # The name of the secret with the certificates and the password, which docs/install.md creates.
 secret: claviger
 
+# Identities and their roles, see docs/permissions.md: --set-file access=access.yaml, or the content of that file here.
+# A change needs no restart. The password of the secret stays valid, because the chart's own checks use it.
+access:
+
 # Each server has a disk of its own. An empty class stands for the default one.
 storage: 2Gi
 storageClass: ""

@@ -119,6 +119,9 @@ spec:
             - --tls-cert=/etc/claviger/tls.crt
             - --tls-key=/etc/claviger/tls.key
             - --password-file=/etc/claviger/password
+            {{- if .Values.access }}
+            - --access-file=/etc/claviger-access/access.yaml
+            {{- end }}
             - --ipc-socket=off
             {{- with .Values.options }}
             {{- toYaml . | nindent 12 }}
@@ -168,9 +171,20 @@ spec:
               mountPath: /var/lib/claviger
             - name: secret
               mountPath: /etc/claviger
+            {{- if .Values.access }}
+            # A whole directory, because Kubernetes does not update a file that is mounted with subPath.
+            - name: access
+              mountPath: /etc/claviger-access
+            {{- end }}
             - name: tmp
               mountPath: /tmp
       volumes:
+        {{- if .Values.access }}
+        - name: access
+          secret:
+            secretName: {{ $name }}-access
+            defaultMode: 0440
+        {{- end }}
         - name: secret
           secret:
             secretName: {{ .Values.secret }}
