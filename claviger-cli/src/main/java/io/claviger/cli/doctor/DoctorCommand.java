@@ -8,6 +8,7 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ClientFiles;
 import io.claviger.cli.options.Command;
+import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
@@ -50,6 +51,12 @@ public final class DoctorCommand extends CliCommand {
     @OptionGroup
     private final ConnectionOptions connection = new ConnectionOptions();
 
+    @Option(name = "--access-file", label = "FILE", description = "check this access file too")
+    private Optional<Path> accessFile = Optional.empty();
+
+    /** The access files that were checked with their servers. */
+    private final Set<Path> checked = new HashSet<>();
+
     @Argument(label = "FILE", optional = true)
     private Optional<Path> file = Optional.empty();
 
@@ -84,6 +91,9 @@ public final class DoctorCommand extends CliCommand {
         if (servers.isEmpty() && !usedPorts.isEmpty()) {
             checkServer(findings, errors, usedPorts);
         }
+        accessFile
+                .filter(path -> !checked.contains(path.toAbsolutePath()))
+                .ifPresent(path -> new AccessCheck(findings, path).run(Optional.empty()));
         return findings.faults() == 0 ? 0 : 1;
     }
 
@@ -107,6 +117,7 @@ public final class DoctorCommand extends CliCommand {
             }
             checkSecrets(command.secretFiles(), findings);
             new ServerCheck(findings, config, command.certificate(), usedPorts).run();
+            config.security().accessFile().ifPresent(path -> checked.add(path.toAbsolutePath()));
         } catch (ParameterException wrong) {
             findings.fault(errors.describe(wrong));
         } catch (BadOptionException wrong) {

@@ -1,6 +1,7 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.cli.output.TerminalText;
+import io.claviger.tls.BadSecurityFileException;
 import java.io.PrintWriter;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +41,11 @@ final class Findings {
         if (faults.add(text)) {
             print(FAULT, text);
         }
+    }
+
+    /** Prints the fault of a file with which the server would not start. */
+    void unusable(BadSecurityFileException file) {
+        fault(file.getMessage() + ". Correct the file, or its name in the configuration.");
     }
 
     int faults() {

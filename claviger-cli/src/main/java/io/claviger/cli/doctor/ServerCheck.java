@@ -52,20 +52,31 @@ final class ServerCheck {
     }
 
     void run() {
-        checkCertificate();
+        if (readsAllFiles()) {
+            certificate.ifPresent(this::checkCertificate);
+            config.security()
+                    .accessFile()
+                    .ifPresent(file -> new AccessCheck(findings, file).run(config.dataDirectory()));
+        }
         config.dataDirectory().ifPresent(this::checkDirectory);
         checkPorts();
         config.cluster().ifPresent(this::checkPeers);
     }
 
-    private void checkCertificate() {
+    /** Reads all files as the server does. */
+    private boolean readsAllFiles() {
         try {
-            // Reads all files as the server does.
             Guard.open(config.security(), config.maxConnections()).close();
-            if (certificate.isEmpty()) {
-                return;
-            }
-            X509Certificate own = Pem.read("TLS certificate", certificate.get()).certificates()[0];
+            return true;
+        } catch (BadSecurityFileException unusable) {
+            findings.unusable(unusable);
+            return false;
+        }
+    }
+
+    private void checkCertificate(Path file) {
+        try {
+            X509Certificate own = Pem.read("TLS certificate", file).certificates()[0];
             List<String> hosts = config.cluster().stream()
                     .flatMap(cluster -> cluster.members().values().stream())
                     .map(ServerAddress::host)
@@ -74,17 +85,16 @@ final class ServerCheck {
             Optional<Path> authority =
                     config.cluster().flatMap(ClusterConfig::tls).map(ClusterConfig.NodeTls::authority);
             if (authority.isPresent() && !isSigned(own, authority.get())) {
-                findings.fault("The certificate " + certificate.get() + " is not signed by " + authority.get()
+                findings.fault("The certificate " + file + " is not signed by " + authority.get()
                         + ", so the other nodes refuse it. Set node-ca to the CA that has signed it.");
             } else if (authority.isPresent() && !allowsClient(own)) {
-                findings.fault(
-                        "The certificate " + certificate.get() + " is for servers only, so the other nodes refuse"
-                                + " its connections. Use one with extendedKeyUsage=serverAuth,clientAuth.");
+                findings.fault("The certificate " + file + " is for servers only, so the other nodes refuse"
+                        + " its connections. Use one with extendedKeyUsage=serverAuth,clientAuth.");
             } else if (isGood) {
                 findings.ok("The certificate of the server on this host is valid");
             }
         } catch (BadSecurityFileException unusable) {
-            findings.fault(unusable.getMessage() + ". Correct the file, or its name in the configuration.");
+            findings.unusable(unusable);
         }
     }
 
