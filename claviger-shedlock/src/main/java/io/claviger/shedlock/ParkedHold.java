@@ -3,16 +3,28 @@ package io.claviger.shedlock;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.spi.Callbacks;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A lock that is handed off while its job runs. It belongs to no session, so it ends only after its time. Unlike a
  * minimum time, that time can be extended, or shortened to {@code lockAtLeastFor}.
  */
 final class ParkedHold implements Hold {
+    /** How long a job waits for the timer's release. That needs the client's executor, which the job may occupy. */
+    private static final long TIMER_WAIT_SECONDS = 5;
+
     private final LockClient client;
     private final Job job;
     private volatile String ticket;
+
+    /** Whether the timer or the job has begun to end the lock. Only one of them can adopt it. */
+    private final AtomicBoolean ending = new AtomicBoolean();
+
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /**
      * Parks a lease.
@@ -43,16 +55,26 @@ final class ParkedHold implements Hold {
 
     @Override
     public void expire() {
-        // A parked lock also ends by itself, but on DynamoDB some seconds later.
-        client.adoptAsync(ticket).thenAccept(Lease::releaseAsync);
+        if (ending.compareAndSet(false, true)) {
+            // A parked lock also ends by itself, but on DynamoDB some seconds later.
+            client.adoptAsync(ticket)
+                    .thenCompose(Lease::releaseAsync)
+                    .whenComplete((released, endsByItself) -> ended.complete(null));
+        }
     }
 
     @Override
     public void release(Duration rest) {
+        if (!ending.compareAndSet(false, true)) {
+            Callbacks.join(ended.completeOnTimeout(null, TIMER_WAIT_SECONDS, TimeUnit.SECONDS));
+            return;
+        }
         try {
             Hold.end(client.adopt(ticket), rest);
         } catch (ClavigerException failed) {
             job.failed("release", failed);
+        } finally {
+            ended.complete(null);
         }
     }
 }
