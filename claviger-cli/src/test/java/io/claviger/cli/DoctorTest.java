@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
@@ -17,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -177,6 +179,46 @@ class DoctorTest {
                             line -> assertThat(line)
                                     .contains("cannot listen on 127.0.0.1:" + other.getLocalPort(), "another port"));
         }
+    }
+
+    /** Gives the server of this host an access file. No server runs. */
+    private Path accessFile(String content) throws Exception {
+        replace("server.yaml", "text-port: 0", "text-port: 0\naccess-file: access.yaml");
+        replace("client.yaml", "url: .*", "url: localhost:1");
+        Path file = Files.writeString(folder.resolve("access.yaml"), content);
+        return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+    }
+
+    private List<String> linesAboutAccess(String... words) throws Exception {
+        return run(words).out().lines().filter(line -> line.contains("access.yaml")).toList();
+    }
+
+    @Test
+    void aValidAccessFileIsReportedOnce_withItsChecksum() throws Exception {
+        Path file = accessFile("ci: {users: [ci], allow: {a: lock}}\nshared: {}\n");
+        assertThat(linesAboutAccess("doctor", "--access-file", file.toString()))
+                .singleElement()
+                .asString()
+                .startsWith("ok")
+                .contains("identities: 2", AccessRules.read(file, false).checksum());
+    }
+
+    @Test
+    void faultsOfAnAccessFileAreFound() throws Exception {
+        Path file = accessFile("ci: {allow: {a: lock}}\nidle: {users: [idle]}\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw-rw-"));
+        assertThat(linesAboutAccess("doctor"))
+                .allMatch(line -> line.startsWith("FAULT"))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("identity ci", "has no password, certificate or user"),
+                        line -> assertThat(line).contains("identity idle", "has no role"),
+                        line -> assertThat(line).contains("All users of this host can change", "chmod o-w"));
+        Files.writeString(file, "ci:\n  allow: {a: lokc}\n");
+        assertThat(linesAboutAccess("doctor"))
+                .singleElement()
+                .asString()
+                .startsWith("FAULT")
+                .contains("line 2", "lokc");
     }
 
     @Test
