@@ -190,7 +190,11 @@ class DoctorTest {
     }
 
     private List<String> linesAboutAccess(String... words) throws Exception {
-        return run(words).out().lines().filter(line -> line.contains("access.yaml")).toList();
+        return run(words)
+                .out()
+                .lines()
+                .filter(line -> line.contains("access.yaml"))
+                .toList();
     }
 
     @Test
