@@ -16,9 +16,13 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
 import io.claviger.wire.HistoryEvent;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -58,6 +62,9 @@ class ClusterPermissionsE2eTest {
         try (LockClient client = as("billing", follower).connect();
                 Lease held = client.lock("all").acquire()) {
             assertOnlyTheFileOf(first, client, follower);
+            String auth = ".auth,password:" + Identities.password("billing") + "\n";
+            assertThat(throughTheNodePort(first, "lock,name:x\n")).containsExactly("err,authentication required");
+            assertThat(throughTheNodePort(first, auth + "lock,name:x\n")).containsExactly("ok", "err,not allowed");
             Objects.requireNonNull(running.remove(first)).close();
             held.renew();
             String second = leader(follower);
@@ -97,6 +104,19 @@ class ClusterPermissionsE2eTest {
             assertThat(ops.history("", 0, 100).events())
                     .anyMatch(event -> event.kind() == HistoryEvent.Kind.ELECTED
                             && event.detail().endsWith(checksum));
+        }
+    }
+
+    /** Sends lines of the text protocol through a tunnel, as a follower does, and returns one answer for each. */
+    private List<String> throughTheNodePort(String leader, String lines) throws IOException {
+        ServerAddress port = Objects.requireNonNull(members.get(leader));
+        try (Socket socket = new Socket(port.host(), port.port())) {
+            socket.setSoTimeout(60_000);
+            socket.getOutputStream().write(("\0\0\0\5stext" + lines).getBytes(StandardCharsets.UTF_8));
+            return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
+                    .lines()
+                    .limit(lines.lines().count())
+                    .toList();
         }
     }
 

@@ -10,6 +10,7 @@ import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.Network;
+import io.claviger.server.security.NodeAuthority;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.VolatileSequencer;
 import io.claviger.tls.BadSecurityFileException;
@@ -236,6 +237,10 @@ public final class ClavigerServer implements AutoCloseable {
 
     private static Guard openGuard(ServerConfig config) throws ServerStartException {
         try {
+            if (config.cluster().isPresent()) {
+                NodeAuthority.check(
+                        config.security(), config.cluster().get().tls().map(ClusterConfig.NodeTls::authority));
+            }
             return Guard.open(config.security(), config.maxConnections());
         } catch (BadSecurityFileException bad) {
             throw new ServerStartException(Reason.BAD_FILE, String.valueOf(bad.getMessage()), bad);

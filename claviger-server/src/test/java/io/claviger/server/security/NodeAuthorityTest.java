@@ -1,0 +1,74 @@
+package io.claviger.server.security;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.server.ClavigerServer;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.ServerConfig;
+import io.claviger.server.ServerStartException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("full")
+class NodeAuthorityTest {
+    @TempDir
+    Path folder;
+
+    private TestPki nodes;
+    private TestPki clients;
+
+    @BeforeEach
+    void createAuthorities() throws IOException {
+        nodes = new TestPki(folder);
+        nodes.serve(nodes.issue("node"));
+        clients = new TestPki(Files.createDirectory(folder.resolve("clients")));
+    }
+
+    private Security.Builder trusting(Path clientCa) {
+        return Security.builder().tls(nodes.certificate(), nodes.key()).clientCa(clientCa);
+    }
+
+    private Path accessFile() {
+        return nodes.write("access.yaml", "team: {certificates: [team], allow: {own: [lock]}}");
+    }
+
+    @Test
+    void S14_aNodeDoesNotStartIfItsClientsCouldActAsNodes() throws IOException {
+        Path both =
+                nodes.write("both.pem", Files.readString(clients.authority()) + Files.readString(nodes.authority()));
+        Path signed = nodes.write("signed.pem", nodes.issue("team").getCertificatePEM());
+        ClusterConfig cluster = new ClusterConfig(
+                "a",
+                ClusterConfig.parseMembers("a=127.0.0.1:1,b=127.0.0.1:2,c=127.0.0.1:3"),
+                Optional.of(new ClusterConfig.NodeTls(nodes.certificate(), nodes.key(), nodes.authority())));
+        for (Path clientCa : List.of(nodes.authority(), both, signed)) {
+            ServerConfig config = ServerConfig.builder()
+                    .textPort(0)
+                    .grpcPort(ServerConfig.OFF)
+                    .dataDirectory(folder.resolve("data"))
+                    .cluster(cluster)
+                    .security(trusting(clientCa).accessFile(accessFile()).build())
+                    .build();
+            assertThatThrownBy(() -> ClavigerServer.start(config).close())
+                    .isInstanceOf(ServerStartException.class)
+                    .hasMessageContainingAll(clientCa.toString(), "also valid for nodes");
+        }
+    }
+
+    @Test
+    void anotherAuthorityIsAccepted_andWithoutAnAccessFileAnyIs() {
+        Optional<Path> nodeCa = Optional.of(nodes.authority());
+        Security apart = trusting(clients.authority()).accessFile(accessFile()).build();
+        assertThatCode(() -> NodeAuthority.check(apart, nodeCa)).doesNotThrowAnyException();
+        assertThatCode(() -> NodeAuthority.check(trusting(nodes.authority()).build(), nodeCa))
+                .doesNotThrowAnyException();
+    }
+}
