@@ -92,7 +92,7 @@ public final class LdlmSession {
         this.label = label;
         this.address = address;
         this.disconnect = disconnect;
-        this.log = new SessionLog(label);
+        this.log = new SessionLog(label, pass.caller());
     }
 
     /**

@@ -4,6 +4,7 @@ import io.claviger.engine.Event;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;
+import io.claviger.server.access.Caller;
 import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,13 +21,15 @@ final class SessionLog {
     private static final String CLIENT = "LDLM client ";
 
     private final String label;
+    private final Caller caller;
 
     /**
      * Creates the log of a session.
      *
      * @param label the label of the session, which names the client
      */
-    SessionLog(String label) {
+    SessionLog(String label, Caller caller) {
+        this.caller = caller;
         this.label = label;
     }
 
@@ -106,7 +109,8 @@ final class SessionLog {
             return event;
         }
         String who = label.startsWith(CLIENT) ? label.substring(CLIENT.length()) : label;
-        return event.addKeyValue("session_id", String.format(Locale.ROOT, "%016x", session))
+        event = event.addKeyValue("session_id", String.format(Locale.ROOT, "%016x", session))
                 .addKeyValue("remote_address", who);
+        return caller.isNamed() ? event.addKeyValue("identity", caller.name()) : event;
     }
 }

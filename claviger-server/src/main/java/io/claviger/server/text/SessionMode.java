@@ -269,10 +269,11 @@ final class SessionMode implements LineHandler {
 
     private void lost(Event.Lost lost) {
         log.info(
-                "Lock lost ({}): Lock: '{}', client-id: '{}'",
+                "Lock lost ({}): Lock: '{}', client-id: '{}'{}",
                 lost.reason(),
                 LogText.of(lost.name()),
-                LogText.of(label));
+                LogText.of(label),
+                connection.shownIdentity());
         CommonAnswers.lost(connection.line(), lost).end();
         if (lost.reason() == LossReason.REVOKED) {
             giveBack(lost.key(), () -> {});
@@ -305,7 +306,11 @@ final class SessionMode implements LineHandler {
     void granted(Event.Granted granted, byte[] id) {
         stats.acquired.increment();
         if (log.isDebugEnabled()) {
-            log.debug("Lock granted: Lock: '{}', client-id: '{}'", LogText.of(granted.name()), LogText.of(label));
+            log.debug(
+                    "Lock granted: Lock: '{}', client-id: '{}'{}",
+                    LogText.of(granted.name()),
+                    LogText.of(label),
+                    connection.shownIdentity());
         }
         LineWriter line = connection.line().add(OK).add(id);
         line.add(CommonAnswers.TOKEN)

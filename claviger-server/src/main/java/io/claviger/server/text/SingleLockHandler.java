@@ -388,8 +388,6 @@ final class SingleLockHandler implements LineHandler {
         String name = asked == null ? "" : asked.name();
         long age = (System.nanoTime() - sinceNanos) / 1_000_000_000L;
         return "Lock: '" + LogText.of(name) + "', client-id: '" + LogText.of(clientId) + "', age: " + age
-                + (connection.caller().isNamed()
-                        ? ", identity: " + connection.caller().name()
-                        : "");
+                + connection.shownIdentity();
     }
 }

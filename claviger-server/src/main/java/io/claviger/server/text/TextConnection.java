@@ -99,6 +99,11 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return caller;
     }
 
+    /** Returns the end of a line in the log that names the client's identity; empty without an access file. */
+    String shownIdentity() {
+        return caller.isNamed() ? ", identity: " + caller.name() : "";
+    }
+
     /** Returns whether the client may do something with the whole server. Records a refusal. */
     boolean may(Need need, String action) {
         return front.gate().refusal(caller, need, action).isEmpty();
