@@ -178,6 +178,8 @@ public final class LeaderElection {
      *
      * <p><b>Failures.</b> While the server does not answer, the observer keeps polling and does not call the listener.
      * An exception from the listener goes to the uncaught exception handler of its thread, and the observer continues.
+     * If the client's identity may not see the election, the observation ends, and that handler gets the
+     * {@link RejectedException}.
      *
      * @return the observation, which ends when it or the client is closed
      */

@@ -2,6 +2,8 @@ package io.claviger.election;
 
 import io.claviger.Holder;
 import io.claviger.RejectedException;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
@@ -80,10 +82,20 @@ public final class LeaderObservation implements AutoCloseable {
                 found(LeaderElection.leader(holders));
             } else if (isForGood(failure)) {
                 close();
+                reportMissingRole(failure);
             } else {
                 waitForNext();
             }
         });
+    }
+
+    /** Otherwise the listener would wait for a leader for ever, and nobody would know why. */
+    private void reportMissingRole(Throwable failure) {
+        if (Callbacks.cause(failure) instanceof RejectedException refusal && Reasons.has(refusal, Denial.ROLE)) {
+            Callbacks.run(backend.executor(), () -> {
+                throw refusal;
+            });
+        }
     }
 
     private void found(Optional<Leader> leader) {
