@@ -14,6 +14,7 @@ import io.claviger.RejectedException;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
+import io.claviger.election.LeaderElection;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmException;
 import io.claviger.ldlm.LdlmRefusedException;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -176,9 +178,24 @@ class RefusedCommandsE2eTest {
                     .hasMessageStartingWith("billing has reached its limit (claims: 3)");
             assertThat(claviger("billing", "run", "--skip", "billing/4", "--", "true")
                             .status())
-                    .isEqualTo(123);
+                    .isEqualTo(125);
             held.renew();
             admin.forEachSession(session -> assertThat(session.attachment()).isEqualTo(1));
+        }
+    }
+
+    @Test
+    void anObserverOfAnElectionReportsItsMissingRole() throws Exception {
+        CompletableFuture<Throwable> reported = new CompletableFuture<>();
+        Executor executor = task -> {
+            Thread thread = new Thread(task);
+            thread.setUncaughtExceptionHandler((same, failure) -> reported.complete(failure));
+            thread.start();
+        };
+        try (LockClient client =
+                as("billing").toBuilder().executor(executor).build().connect()) {
+            LeaderElection.of(client, "hr/1", "me").observe(leader -> {});
+            assertThat(reported.get(30, TimeUnit.SECONDS)).hasMessageStartingWith("billing may not see 'hr/1'");
         }
     }
 
@@ -250,6 +267,11 @@ class RefusedCommandsE2eTest {
             assertThatThrownBy(() -> client.lock("hr/1").acquire()).isInstanceOf(RejectedException.class);
             assertThat(output("ops", "ls")).contains("billing: export.py on ");
             output("ops", "unlock --all --now billing/1");
+            try (LdlmClient ldlm = LdlmClient.builder(server.fronts().get(1).text())
+                    .password(Identities.password("billing"))
+                    .connect()) {
+                ldlm.lock("billing/2");
+            }
             assertThat(output("ops", "history --json"))
                     .contains("billing may not lock", "\"billing: ")
                     .containsPattern("by ops: ");
@@ -258,6 +280,7 @@ class RefusedCommandsE2eTest {
             log.setLevel(before);
         }
         assertThat(lines)
+                .anyMatch(line -> line.startsWith("Session started") && line.contains("identity=\"billing\""))
                 .anyMatch(line -> line.startsWith("Refused: billing may not lock 'hr/1'"))
                 .anyMatch(line -> line.startsWith("Unlocked by an administrator") && line.contains("identity=\"ops\""));
     }

@@ -21,13 +21,16 @@ public final class ExitCodes {
     /** A lock was not granted: it is held by others, or was refused. */
     public static final int NOT_GRANTED = 123;
 
-    /** The server or the table could not be reached, or refused the client. Also for a missing role. */
+    /** The server or the table could not be reached, or refused the client. Also for its identity's roles and limits. */
     public static final int NO_SERVER = 125;
 
     private ExitCodes() {}
 
-    /** Returns the status for a refused request. A missing role is no {@link #NOT_GRANTED}, which scripts take for "busy". */
+    /**
+     * Returns the status for a refused request. A missing role or a reached limit is no {@link #NOT_GRANTED}, which
+     * scripts take for "busy".
+     */
     public static int of(RejectedException refusal) {
-        return Reasons.has(refusal, Denial.ROLE) ? NO_SERVER : NOT_GRANTED;
+        return Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.LIMIT) ? NO_SERVER : NOT_GRANTED;
     }
 }
