@@ -170,6 +170,21 @@ public final class Gate {
             return mayDeadlock ? reply.thenApply(this::visible) : reply;
         }
 
+        /**
+         * Applies a command that moves or frees what the caller has, so that only its roles count (A5). It must not be
+         * an {@link Command.Acquire}.
+         */
+        public CompletionStage<Event.Reply> submitBeyondLimits(Command command) {
+            return caller.isNamed()
+                    ? sequencer.submit(command instanceof Command.OpenSession open ? owned(open) : command, roles)
+                    : sequencer.submit(command);
+        }
+
+        /** Returns and records the refusal that a command would get for lack of a role. Must be called in a query. */
+        public Optional<Event.Rejected> refusal(Command command, LockMachine machine) {
+            return Optional.ofNullable(withoutRole(command, machine));
+        }
+
         /** Does the same as {@link #submit}. */
         @Override
         public CompletionStage<Event.Reply> apply(Command command) {

@@ -59,7 +59,7 @@ final class Calls {
     private Requester requester(Context context) {
         String network =
                 Network.of(RequestFilter.jetty(context).getConnectionMetaData().getRemoteSocketAddress());
-        return new Requester("", RequestFilter.ip(context), network);
+        return new Requester(RequestFilter.caller(context), RequestFilter.ip(context), network);
     }
 
     private void send(Outcome outcome, Context context) {

@@ -67,7 +67,7 @@ public final class HttpFront implements Front {
         this.console = console;
         this.ldlm = ldlm;
         this.loop = new MachineLoop(machineLoop);
-        this.requests = new LockRequests(ldlm.sequencer(), loop);
+        this.requests = new LockRequests(ldlm.gate(), loop);
         this.sessions = new RestSessions(loop, ldlm, config.ldlm().restSessionIdle());
     }
 
@@ -146,7 +146,7 @@ public final class HttpFront implements Front {
         if (console.isPresent()) {
             Calls calls = new Calls(guard.backlog());
             new LockApi(requests, calls).register(javalin.routes);
-            new RecordApi(new RecordRequests(ldlm.sequencer(), loop), calls).register(javalin.routes);
+            new RecordApi(new RecordRequests(ldlm.gate(), loop), calls).register(javalin.routes);
         }
     }
 

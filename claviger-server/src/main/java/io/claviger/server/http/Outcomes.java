@@ -18,6 +18,9 @@ final class Outcomes {
     private static final String ETAG = "ETag";
     private static final long NANOS_PER_MILLI = 1_000_000;
 
+    /** Unlike a queued request, one at a limit has no place. A client that repeats it must not do so at once. */
+    private static final String LIMIT_PAUSE_SECONDS = "5";
+
     private Outcomes() {}
 
     static void send(Outcome outcome, Context context) {
@@ -32,7 +35,7 @@ final class Outcomes {
         } else if (outcome instanceof Outcome.Busy busy) {
             busy(busy).answer(context);
         } else if (outcome instanceof Outcome.Refused refused) {
-            refused(refused.reply()).answer(context);
+            refused(refused.reply(), context).answer(context);
         } else if (outcome instanceof Outcome.Found found) {
             send(found.record(), context);
         } else if (outcome instanceof Outcome.Written written) {
@@ -129,11 +132,19 @@ final class Outcomes {
         };
     }
 
-    private static Answer refused(Event.Reply reply) {
+    private static Answer refused(Event.Reply reply, Context context) {
         if (reply instanceof Event.Deadlock deadlock) {
             return deadlock(deadlock.cycle());
         }
-        Rejection reason = ((Event.Rejected) reply).reason();
+        Event.Rejected rejected = (Event.Rejected) reply;
+        if (rejected.isNotAllowed()) {
+            return Problem.NOT_ALLOWED.answer(rejected.denial());
+        }
+        if (rejected.isAtLimit()) {
+            context.header("Retry-After", LIMIT_PAUSE_SECONDS);
+            return Problem.LIMIT_REACHED.answer(rejected.denial());
+        }
+        Rejection reason = rejected.reason();
         return switch (reason) {
             case CAPACITY_MISMATCH ->
                 Problem.OTHER_CAPACITY.answer(

@@ -6,8 +6,11 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.Need;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -16,11 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The engine as one requester uses it. Used on the engine's thread, where all its stages complete too. */
-record Engine(Sequencer sequencer, Requester requester, MachineLoop loop) {
+record Engine(Gate gate, Gate.Pass pass, Requester requester, MachineLoop loop) {
     /** How long a call waits for the engine. After that, its client is told to repeat it. */
     static final long ANSWER_MILLIS = 3_000;
 
     private static final Logger log = LoggerFactory.getLogger(Engine.class);
+
+    Engine(Gate gate, Requester requester, MachineLoop loop) {
+        this(gate, gate.passFor(requester.caller()), requester, loop);
+    }
 
     /** Returns the command that opens a session. With an empty label, the session gets the default. */
     Command open(long session, SessionKind kind, long ttlNanos, OwnerKey secret, String label) {
@@ -29,16 +36,20 @@ record Engine(Sequencer sequencer, Requester requester, MachineLoop loop) {
     }
 
     CompletionStage<Event.Reply> submit(Command command) {
-        return onLoop(sequencer.submit(command));
+        return onLoop(pass.submit(command));
+    }
+
+    /** Submits a command that gives the requester nothing new, so that its limits do not apply (A5). */
+    CompletionStage<Event.Reply> submitBeyondLimits(Command command) {
+        return onLoop(pass.submitBeyondLimits(command));
     }
 
     /**
-     * Submits a command that opens a session, and one in that session.
-     *
-     * @return the reply to the second; the reply to the first if that says why there is no session
+     * Returns the reply to a command in a new session, or the reply to the opening if that says why there is no session.
      */
-    CompletionStage<Event.Reply> submit(Command open, Command command) {
-        return submit(open).thenCombine(submit(command), (opened, reply) -> explains(opened, reply) ? opened : reply);
+    static CompletionStage<Event.Reply> inSession(
+            CompletionStage<Event.Reply> open, CompletionStage<Event.Reply> command) {
+        return open.thenCombine(command, (opened, reply) -> explains(opened, reply) ? opened : reply);
     }
 
     private static boolean explains(Event.Reply opened, Event.Reply reply) {
@@ -47,11 +58,18 @@ record Engine(Sequencer sequencer, Requester requester, MachineLoop loop) {
 
     /** Submits a command whose reply does not matter. */
     void send(Command command) {
-        var unused = sequencer.submit(command);
+        var unused = pass.submit(command);
     }
 
     <T> CompletionStage<T> query(Function<LockMachine, T> question) {
-        return onLoop(sequencer.query(question));
+        return onLoop(gate.sequencer().query(question));
+    }
+
+    /** Returns and records the refusal if the requester lacks a role (S14). */
+    Optional<Outcome> refusal(Need need, String name) {
+        return need.isMet(requester.caller(), name)
+                ? Optional.empty()
+                : Optional.of(new Outcome.Refused(gate.notAllowed(requester.caller(), need, name)));
     }
 
     /** Returns the outcome of a call that has failed, and logs the failure unless it is one of the sequencer. */

@@ -3,6 +3,7 @@ package io.claviger.server.requests;
 import io.claviger.engine.Event;
 import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
+import io.claviger.server.gate.Gate;
 import io.claviger.server.requests.Outcome.Plain;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class LockRequests {
     private static final CompletionStage<Outcome> UNANSWERED = CompletableFuture.completedStage(Plain.UNANSWERED);
 
-    private final Sequencer sequencer;
+    private final Gate gate;
     private final MachineLoop loop;
 
     // The fields below are confined to the engine's thread.
@@ -42,8 +43,8 @@ public final class LockRequests {
     private boolean closed;
 
     /** Creates the requests of a server. */
-    public LockRequests(Sequencer sequencer, MachineLoop loop) {
-        this.sequencer = sequencer;
+    public LockRequests(Gate gate, MachineLoop loop) {
+        this.gate = gate;
         this.loop = loop;
     }
 
@@ -91,7 +92,7 @@ public final class LockRequests {
 
     private CompletableFuture<Outcome> call(
             Requester from, RequestKeys keys, Step step, Class<? extends Outcome> waitsAfter, Wait wait) {
-        Call call = new Call(new Engine(sequencer, from, loop), step, waitsAfter, wait, new CompletableFuture<>());
+        Call call = new Call(new Engine(gate, from, loop), step, waitsAfter, wait, new CompletableFuture<>());
         loop.run(() ->
                 active.computeIfAbsent(keys.grant(), key -> new Request(keys)).add(call));
         return call.answered()
@@ -153,7 +154,9 @@ public final class LockRequests {
                 return;
             }
             isRunning = true;
-            LongConsumer watch = call.limit().nanos() > 0 ? this::watch : session -> {};
+            LongConsumer watch = call.limit().nanos() > 0
+                    ? session -> watch(session, call.engine().pass())
+                    : session -> {};
             CompletionStage<Outcome> step = CompletableFuture.completedStage(
                             new RequestSteps(call.engine(), keys, ended, watch))
                     .thenCompose(call.step());
@@ -209,21 +212,22 @@ public final class LockRequests {
             }
         }
 
-        private void watch(long session) {
+        /** Subscribes anew for each call, which may come with a newer password. */
+        private void watch(long session, Gate.Pass pass) {
             missed = null;
             if (watched != session) {
                 unwatch();
                 watched = session;
-                sequencer.subscribe(session, notice -> {
-                    missed = notice;
-                    endWait(found -> after(notice, found));
-                });
             }
+            pass.subscribe(session, notice -> {
+                missed = notice;
+                endWait(found -> after(notice, found));
+            });
         }
 
         private void unwatch() {
             if (watched != 0) {
-                sequencer.unsubscribe(watched);
+                gate.unsubscribe(watched);
                 watched = 0;
             }
         }
@@ -237,6 +241,9 @@ public final class LockRequests {
 
     /** Returns the outcome of a call that a notice has woken. */
     private static Outcome after(Event.Notice notice, Outcome found) {
+        if (notice instanceof Event.Dismissed dismissed) {
+            return new Outcome.Refused(dismissed.asRefusal());
+        }
         if (found instanceof Outcome.Queued queued) {
             return new Outcome.Queued(queued.name(), notice instanceof Event.Granted);
         }

@@ -7,30 +7,34 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.Need;
 import io.claviger.server.requests.Outcome.Plain;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Reads and writes records for clients without a session. Thread-safe; the results never fail. */
 public final class RecordRequests {
     /** How long the result of a write with an idempotency key is kept (H6). */
     static final long KEPT_NANOS = 60_000_000_000L;
 
-    private final Sequencer sequencer;
+    private final Gate gate;
     private final MachineLoop loop;
 
     /** Confined to the engine's thread. */
     private final OwnerKeys secrets = new OwnerKeys();
 
     /** Creates the calls of a server. */
-    public RecordRequests(Sequencer sequencer, MachineLoop loop) {
-        this.sequencer = sequencer;
+    public RecordRequests(Gate gate, MachineLoop loop) {
+        this.gate = gate;
         this.loop = loop;
     }
 
@@ -38,21 +42,25 @@ public final class RecordRequests {
     public CompletableFuture<Outcome> read(Requester from, String key) {
         return call(
                 from,
-                engine -> engine.query(machine -> machine.record(key)
-                        .filter(record -> record.leftNanos() > 0)
-                        .<Outcome>map(Outcome.Found::new)
-                        .orElse(Plain.NO_RECORD)));
+                engine -> engine.refusal(Need.READ_RECORD, key)
+                        .map(CompletableFuture::completedStage)
+                        .orElseGet(() -> engine.query(machine -> machine.record(key)
+                                .filter(record -> record.leftNanos() > 0)
+                                .<Outcome>map(Outcome.Found::new)
+                                .orElse(Plain.NO_RECORD))));
     }
 
-    /** Writes a record, in a session that ends at once. */
+    /** Writes a record. Its session ends at once, so it needs no room in the limits. */
     public CompletableFuture<Outcome> write(Requester from, RecordWrite write) {
         return call(from, engine -> {
             long session = secrets.next().high();
-            CompletionStage<Event.Reply> reply = engine.submit(
-                    engine.open(session, SessionKind.KEPT, 0, secrets.next(), ""),
-                    write.command(Origin.unnumbered(session)));
-            engine.send(new Command.DetachSession(session, 0));
-            return reply.thenApply(RecordRequests::outcome);
+            return ifAllowed(engine, session, write, () -> {
+                CompletionStage<Event.Reply> reply = Engine.inSession(
+                        engine.submitBeyondLimits(engine.open(session, SessionKind.KEPT, 0, secrets.next(), "")),
+                        engine.submit(write.command(Origin.unnumbered(session))));
+                engine.send(new Command.DetachSession(session, 0));
+                return reply.thenApply(RecordRequests::outcome);
+            });
         });
     }
 
@@ -69,14 +77,35 @@ public final class RecordRequests {
         ByteBuffer ofWrite = write.fingerprint(ofKey.getLong());
         OwnerKey secret = AuxiliarySessions.secret(session, ofWrite.getLong());
         int epoch = 2 + (ofWrite.getInt() >>> 2);
-        return call(from, engine -> {
-            CompletionStage<Event.Reply> attached = engine.submit(
-                    engine.open(session, SessionKind.TIMED, KEPT_NANOS, secret, ""),
-                    new Command.AttachSession(session, secret, epoch));
-            CompletionStage<Event.Reply> written = engine.submit(write.command(new Origin(session, epoch, 1, 0)));
-            return attached.thenCombine(
-                    written, (first, second) -> outcome(first instanceof Event.Rejected ? first : second));
-        });
+        return call(
+                from,
+                engine -> ifAllowed(engine, session, write, () -> {
+                    Command open = engine.open(session, SessionKind.TIMED, KEPT_NANOS, secret, "");
+                    CompletionStage<Event.Reply> attached = Engine.inSession(
+                            write.isDueAtALimit() ? engine.submitBeyondLimits(open) : engine.submit(open),
+                            engine.submit(new Command.AttachSession(session, secret, epoch)));
+                    CompletionStage<Event.Reply> written =
+                            engine.submit(write.command(new Origin(session, epoch, 1, 0)));
+                    return attached.thenCombine(
+                            written, (first, second) -> outcome(first instanceof Event.Rejected ? first : second));
+                }));
+    }
+
+    /**
+     * Refuses a write before it opens a session (A1). A repetition goes on, because it may have taken effect before the
+     * role was removed (K4).
+     */
+    private static CompletionStage<Outcome> ifAllowed(
+            Engine engine, long session, RecordWrite write, Supplier<CompletionStage<Outcome>> step) {
+        if (!engine.requester().caller().isNamed()) {
+            return step.get();
+        }
+        return engine.query(machine -> machine.hasSession(session)
+                        ? Optional.<Event.Rejected>empty()
+                        : engine.pass().refusal(write.command(Origin.unnumbered(session)), machine))
+                .thenCompose(refusal -> refusal.isEmpty()
+                        ? step.get()
+                        : CompletableFuture.completedStage(new Outcome.Refused(refusal.get())));
     }
 
     private static Outcome outcome(Event.Reply reply) {
@@ -98,8 +127,7 @@ public final class RecordRequests {
     private CompletableFuture<Outcome> call(Requester from, Function<Engine, CompletionStage<Outcome>> work) {
         CompletableFuture<Outcome> result = new CompletableFuture<>();
         loop.run(() -> Sequencer.pass(
-                CompletableFuture.completedStage(new Engine(sequencer, from, loop))
-                        .thenCompose(work),
+                CompletableFuture.completedStage(new Engine(gate, from, loop)).thenCompose(work),
                 result::complete,
                 failure -> result.complete(Engine.unanswered(failure))));
         return result.completeOnTimeout(Plain.UNANSWERED, Engine.ANSWER_MILLIS, TimeUnit.MILLISECONDS);

@@ -4,6 +4,7 @@ import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Guard;
 import io.claviger.engine.Origin;
+import io.claviger.internal.DerivedNames;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -20,6 +21,14 @@ public record RecordWrite(String key, Optional<Bytes> value, long ttlNanos, long
     Command command(Origin origin) {
         return value.<Command>map(bytes -> new Command.PutRecord(origin, key, bytes, ttlNanos, expected, guard))
                 .orElseGet(() -> new Command.DeleteRecord(origin, key, expected, guard));
+    }
+
+    /** Returns whether the write must work for an identity at its limit: a deletion (A5), or a job's own record. */
+    boolean isDueAtALimit() {
+        return value.isEmpty()
+                || guard.map(Guard::name)
+                        .filter(lock -> DerivedNames.ownerOfRecord(key).equals(Optional.of(lock)))
+                        .isPresent();
     }
 
     /** Returns bits that differ for every other write, and for every other seed. */

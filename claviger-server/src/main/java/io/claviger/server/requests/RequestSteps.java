@@ -11,11 +11,14 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.gate.Need;
 import io.claviger.server.requests.Outcome.Plain;
 import io.claviger.spi.Validity;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * Translates one call into commands. Each call reads the state of its request, and then submits its commands together,
@@ -84,7 +87,9 @@ final class RequestSteps {
                         engine.submit(new Command.Release(holding, keys.grant(), unused))
                                 .thenApply(reply -> reply instanceof Event.Released ? Plain.DONE : failure(reply));
                     case QUEUED, READY, READY_REVOKED, PARKED -> withdraw(state);
-                    case NONE, ENDED -> completedStage(describe(state));
+                    case ENDED ->
+                        unused || !wasCollected(state) ? endMinimumTime(state) : completedStage(describe(state));
+                    case NONE -> completedStage(describe(state));
                 })
                 .thenApply(outcome -> {
                     if (outcome instanceof Plain) {
@@ -92,6 +97,21 @@ final class RequestSteps {
                     }
                     return outcome;
                 });
+    }
+
+    private boolean wasCollected(RequestState state) {
+        return state.claim().view().key().equals(keys.grant());
+    }
+
+    /** The grant has ended before, so the outcome is that of a request of which nothing is left. */
+    private CompletionStage<Outcome> endMinimumTime(RequestState state) {
+        Command open = engine.open(keys.holding(), SessionKind.KEPT, 0, keys.grant(), "");
+        CompletionStage<Event.Reply> opened = engine.submitBeyondLimits(open);
+        CompletionStage<Event.Reply> released =
+                engine.submit(new Command.Release(holding, state.claim().view().key(), true));
+        engine.send(new Command.DetachSession(keys.holding(), 0));
+        return Engine.inSession(opened, released)
+                .thenApply(reply -> failure(reply) instanceof Outcome.Refused refused ? refused : describe(state));
     }
 
     private CompletionStage<Outcome> withdraw(RequestState state) {
@@ -153,6 +173,7 @@ final class RequestSteps {
         private final boolean mayWait;
         private final RequestKeys.Secrets secrets;
         private int rounds;
+        private boolean replacesSession;
 
         private record Seen(RequestState state, boolean hasOtherTerms, boolean isBusy) {}
 
@@ -177,40 +198,61 @@ final class RequestSteps {
         }
 
         private CompletionStage<Outcome> proceed(Seen seen) {
-            if (seen.hasOtherTerms()) {
+            RequestState state = seen.state();
+            // A parked or ended grant has no session that knows its terms.
+            if (seen.hasOtherTerms()
+                    || (state.found() != null && !state.claim().name().equals(terms.name()))) {
                 return completedStage(Plain.OTHER_TERMS);
             }
-            RequestState state = seen.state();
             return switch (state.stage()) {
-                case NONE -> mayWait && seen.isBusy() ? enqueue(state) : take(state);
-                case QUEUED -> {
-                    // The sequencer delays this renewal. If it comes too late, a notice says that the session has
-                    // ended.
-                    engine.send(new Command.RenewSession(waiting));
-                    yield completedStage(describe(state));
-                }
-                case READY -> collect();
-                case PARKED -> adopt();
+                case HELD -> renew(state.claim());
+                case REVOKED, ENDED -> completedStage(describe(state));
+                case NONE -> ifAllowed(state, () -> begin(state, seen.isBusy()));
+                case QUEUED -> ifAllowed(state, () -> stay(state));
+                case READY -> ifAllowed(state, this::collect);
+                case PARKED -> ifAllowed(state, this::adopt);
                 case READY_REVOKED ->
                     engine.submit(new Command.Release(waiting, keys.waiter(), true))
                             .thenCompose(confirmed -> start());
-                case HELD -> renew(state.claim());
-                case REVOKED, ENDED -> completedStage(describe(state));
             };
         }
 
+        /** Only a holder goes on without the role (A4). A waiter that has lost it leaves the queue (A3). */
+        private CompletionStage<Outcome> ifAllowed(RequestState state, Supplier<CompletionStage<Outcome>> step) {
+            Optional<Outcome> refusal = engine.refusal(Need.LOCK, terms.name());
+            if (refusal.isEmpty()) {
+                return step.get();
+            }
+            return state.found() == null
+                    ? completedStage(refusal.get())
+                    : withdraw(state).thenApply(withdrawn -> refusal.get());
+        }
+
+        private CompletionStage<Outcome> begin(RequestState state, boolean isBusy) {
+            replacesSession = state.hasWaitingSession();
+            if (replacesSession) {
+                // The request has missed its turn. Its new session takes the place of this one in the limits.
+                engine.send(new Command.EndSession(waiting));
+            }
+            return mayWait && isBusy ? enqueue() : take();
+        }
+
+        private CompletionStage<Outcome> stay(RequestState state) {
+            // The sequencer delays this renewal. If it comes too late, a notice says that the session has ended.
+            engine.send(new Command.RenewSession(waiting));
+            return completedStage(describe(state));
+        }
+
         /** Takes the lock if it is free. */
-        private CompletionStage<Outcome> take(RequestState state) {
-            return hold(acquire(holding, keys.grant(), terms.ttlNanos(), Waiting.NEVER))
+        private CompletionStage<Outcome> take() {
+            CompletionStage<Event.Reply> opened = open(holdingSession());
+            return detach(opened, engine.submit(acquire(holding, keys.grant(), terms.ttlNanos(), Waiting.NEVER)))
                     .thenCompose(reply -> {
                         if (reply instanceof Event.Granted grant) {
-                            if (state.hasWaitingSession()) {
-                                engine.send(new Command.EndSession(waiting));
-                            }
                             return completedStage(held(grant));
                         }
                         if (reply instanceof Event.NotGranted) {
-                            return mayWait ? enqueue(state) : busy();
+                            return mayWait ? enqueue() : busy();
                         }
                         return refusedOrAgain(reply);
                     });
@@ -220,12 +262,15 @@ final class RequestSteps {
             return engine.query(machine -> new Outcome.Busy(terms.name(), machine.lock(terms.name(), MAX_HOLDERS, 0)));
         }
 
-        private CompletionStage<Outcome> enqueue(RequestState state) {
-            watch.accept(keys.waiting());
-            Command first = state.hasWaitingSession()
-                    ? new Command.RenewSession(waiting)
-                    : engine.open(keys.waiting(), SessionKind.TIMED, PLACE_NANOS, secrets.waiting(), terms.label());
-            return engine.submit(first, acquire(waiting, keys.waiter(), OFFER_NANOS, Waiting.QUEUE))
+        private CompletionStage<Outcome> enqueue() {
+            CompletionStage<Event.Reply> opened =
+                    open(engine.open(keys.waiting(), SessionKind.TIMED, PLACE_NANOS, secrets.waiting(), terms.label()));
+            // Notices from before the opening concern an earlier session.
+            CompletionStage<Event.Reply> watched = opened.thenApply(reply -> {
+                watch.accept(keys.waiting());
+                return reply;
+            });
+            return Engine.inSession(watched, engine.submit(acquire(waiting, keys.waiter(), OFFER_NANOS, Waiting.QUEUE)))
                     .thenCompose(reply -> {
                         if (reply instanceof Event.Queued) {
                             return completedStage(new Outcome.Queued(terms.name(), false));
@@ -234,39 +279,56 @@ final class RequestSteps {
                             // The call has not waited yet, so its client is as likely to be there as for a free lock.
                             return collect();
                         }
-                        engine.send(new Command.EndSession(waiting));
-                        return refusedOrAgain(reply);
+                        return engine.submit(new Command.EndSession(waiting))
+                                .thenCompose(ended -> refusedOrAgain(reply));
                     });
         }
 
-        /** Moves the grant of the waiter into the session of a holder, where it gets its full lease. */
+        /**
+         * Moves the grant of the waiter into the session of a holder, where it gets its full lease. If the hand-off is
+         * refused, the lock goes to the next waiter.
+         */
         private CompletionStage<Outcome> collect() {
             CompletionStage<Event.Reply> parked =
                     engine.submit(new Command.HandOff(waiting, keys.waiter(), keys.ticket(), OFFER_NANOS));
-            CompletionStage<Event.Reply> adopted = hold(adoption());
-            return parked.thenCombine(adopted, (first, second) -> first instanceof Event.HandedOff ? second : first)
+            if (terms.minimumNanos() > 0) {
+                engine.send(new Command.Release(waiting, keys.waiter(), true));
+            }
+            return parked.thenCombine(adoption(), (first, second) -> first instanceof Event.HandedOff ? second : first)
                     .thenCompose(this::adopted);
         }
 
         private CompletionStage<Outcome> adopt() {
-            return hold(adoption()).thenCompose(this::adopted);
+            return adoption().thenCompose(this::adopted);
+        }
+
+        /** The grant and its session count in the limits already. Otherwise no waiter at a limit could collect. */
+        private CompletionStage<Event.Reply> adoption() {
+            engine.send(new Command.EndSession(waiting));
+            CompletionStage<Event.Reply> opened = engine.submitBeyondLimits(holdingSession());
+            return detach(
+                    opened,
+                    engine.submitBeyondLimits(new Command.Adopt(
+                            holding, keys.ticket(), keys.grant(), terms.ttlNanos(), Renewing.BY_KEY, terms.actor())));
         }
 
         private CompletionStage<Outcome> adopted(Event.Reply reply) {
-            if (reply instanceof Event.Granted grant) {
-                // Not earlier: if the hand-off is refused, the end of this session would cost the client its turn.
-                engine.send(new Command.EndSession(waiting));
-                return completedStage(held(grant));
-            }
-            return refusedOrAgain(reply);
+            return reply instanceof Event.Granted grant ? completedStage(held(grant)) : refusedOrAgain(reply);
         }
 
-        /** Applies a command in the session of the holder. Without a grant, that session ends at once. */
-        private CompletionStage<Event.Reply> hold(Command command) {
-            Command open = engine.open(keys.holding(), SessionKind.KEPT, 0, secrets.holding(), terms.label());
-            CompletionStage<Event.Reply> reply = engine.submit(open, command);
-            engine.send(new Command.DetachSession(keys.holding(), 0));
-            return reply;
+        private CompletionStage<Event.Reply> open(Command open) {
+            return replacesSession ? engine.submitBeyondLimits(open) : engine.submit(open);
+        }
+
+        private Command holdingSession() {
+            return engine.open(keys.holding(), SessionKind.KEPT, 0, secrets.holding(), terms.label());
+        }
+
+        /** Returns the reply to a command in the session of the holder, when that session has ended or has its grant. */
+        private CompletionStage<Event.Reply> detach(
+                CompletionStage<Event.Reply> opened, CompletionStage<Event.Reply> reply) {
+            return Engine.inSession(opened, reply)
+                    .thenCombine(engine.submit(new Command.DetachSession(keys.holding(), 0)), (same, detached) -> same);
         }
 
         /** Starts anew if a grant or a session has expired since it was read. */
@@ -288,11 +350,6 @@ final class RequestSteps {
                     Renewing.BY_KEY,
                     terms.actor(),
                     terms.minimumNanos());
-        }
-
-        private Command adoption() {
-            return new Command.Adopt(
-                    holding, keys.ticket(), keys.grant(), terms.ttlNanos(), Renewing.BY_KEY, terms.actor());
         }
     }
 }

@@ -42,9 +42,7 @@ class HttpRolesTest {
                 new LdlmSessions(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
                 Optional.of(new Console(gate, loop, status, Labels.PLAIN)));
         assertThat(Route.all().stream().map(Route::route).distinct())
-                .containsExactlyInAnyOrderElementsOf(front.routes().stream()
-                        .filter(route -> !Calls.has(route.split(" ", 2)[1]))
-                        .toList());
+                .containsExactlyInAnyOrderElementsOf(front.routes());
     }
 
     @Test

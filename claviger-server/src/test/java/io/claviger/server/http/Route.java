@@ -34,6 +34,7 @@ record Route(String route, int status, Set<String> allowed, String query, String
 
     private static final Set<String> LOCK = Set.of("lock", "admin", "lock-all", "admin-all");
     private static final Set<String> READ = Set.of("read", "write", "admin", "read-all", "write-all", "admin-all");
+    private static final Set<String> WRITE = Set.of("write", "admin", "write-all", "admin-all");
     private static final Set<String> ADMIN = Set.of("admin", "admin-all");
     private static final Set<String> READ_ALL = Set.of("read-all", "write-all", "admin-all");
     private static final Set<String> LOCK_OR_READ =
@@ -77,7 +78,18 @@ record Route(String route, int status, Set<String> allowed, String query, String
                 new Route("POST /v1/lock", 200, LOCK, "", "{\"name\":\"NAME\",\"wait_timeout_seconds\":1}"),
                 new Route("POST /v1/unlock", 200, LOCK, "", KEY + "}"),
                 new Route("POST /v1/renew", 200, LOCK, "", RENEWAL),
-                new Route("POST /v1/refreshlock", 200, LOCK, "", RENEWAL)));
+                new Route("POST /v1/refreshlock", 200, LOCK, "", RENEWAL),
+                new Route("PUT /api/v1/requests/{id}", 200, LOCK, "", "{\"name\":\"NAME\"}"),
+                row("GET /api/v1/requests/{id}", 410, IDENTITIES, ""),
+                row("HEAD /api/v1/requests/{id}", 410, IDENTITIES, ""),
+                row("DELETE /api/v1/requests/{id}", 410, IDENTITIES, ""),
+                row("POST /api/v1/requests/{id}/renew", 410, IDENTITIES, ""),
+                row("PUT /api/v1/requests/", 400, IDENTITIES, ""),
+                row("DELETE /api/v1/requests/", 400, IDENTITIES, ""),
+                row("GET /api/v1/record", 404, READ, "?key=NAME"),
+                row("HEAD /api/v1/record", 404, READ, "?key=NAME"),
+                new Route("PUT /api/v1/record", 204, WRITE, "?key=NAME", "value"),
+                row("DELETE /api/v1/record", 404, WRITE, "?key=NAME")));
         AdminApi.FILES.forEach(file -> all.add(row("GET " + file, 200, PUBLIC, "")));
         return all;
     }
