@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.http.UriCompliance;
@@ -31,7 +30,6 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.server.handler.GracefulHandler;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,17 +107,19 @@ public final class HttpFront implements Front {
     }
 
     private Web build() {
-        Javalin app = Javalin.create(this::configure);
+        RequestThreads threads = new RequestThreads();
+        Javalin app = Javalin.create(javalin -> configure(javalin, threads));
         Server server = app.jettyServer().server();
         server.setErrorHandler(new PlainErrors());
         GracefulHandler requests = new GracefulHandler();
         server.insertHandler(requests);
+        server.insertHandler(threads);
         ServerConnector connector = connector(server);
         server.addConnector(connector);
         return new Web(app, connector, requests);
     }
 
-    private void configure(JavalinConfig javalin) {
+    private void configure(JavalinConfig javalin, RequestThreads threads) {
         javalin.startup.showJavalinBanner = false;
         javalin.startup.showOldJavalinVersionWarning = false;
         javalin.startup.startupWatcherEnabled = false;
@@ -129,11 +129,7 @@ public final class HttpFront implements Front {
         javalin.http.compressionStrategy = CompressionStrategy.GZIP;
         // The answers are JSON already. By default, Javalin looks for Jackson.
         javalin.jsonMapper(new JsonMapper() {});
-        // Jetty's default queue loads the JDK's management classes, which takes a tenth of the server's start time.
-        QueuedThreadPool threads = new QueuedThreadPool(HttpLimits.MAX_THREADS, 8, new LinkedBlockingQueue<>());
-        threads.setName("claviger-http");
-        threads.setDaemon(true);
-        javalin.jetty.threadPool = threads;
+        javalin.jetty.threadPool = threads.pool();
         javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors()));
         new RequestFilter(guard, console.isPresent()).register(javalin.routes);
         if (ldlm.outage().isPresent()) {
@@ -152,7 +148,11 @@ public final class HttpFront implements Front {
 
     /** Returns the method and the path of each route, for the table of permissions. */
     List<String> routes() {
-        return Javalin.create(this::configure).unsafe.internalRouter.allHttpHandlers().stream()
+        return Javalin.create(javalin -> configure(javalin, new RequestThreads()))
+                .unsafe
+                .internalRouter
+                .allHttpHandlers()
+                .stream()
                 .filter(route -> route.endpoint.method.isHttpMethod())
                 .map(route -> route.endpoint.method.name() + " " + route.endpoint.path)
                 .toList();

@@ -16,6 +16,8 @@ import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HttpResponseException;
 import io.javalin.http.MethodNotAllowedResponse;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletRequestWrapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -221,7 +223,9 @@ final class RestApi {
     }
 
     private static void failed(Exception failure, Context context) {
-        if (context.req() instanceof ServletApiRequest request && request.getRequest() == null) {
+        ServletRequest inner =
+                context.req() instanceof ServletRequestWrapper wrapper ? wrapper.getRequest() : context.req();
+        if (inner instanceof ServletApiRequest request && request.getRequest() == null) {
             // The client has disconnected before it got the answer.
             return;
         }
