@@ -107,7 +107,7 @@ final class HttpConnections extends HttpConnectionFactory {
         @Override
         public void onOpen() {
             EndPoint client = getEndPoint();
-            place = places.enter(client.getRemoteSocketAddress(), HttpLimits.CONNECTION_BYTES, client::close)
+            place = places.enter(client.getRemoteSocketAddress(), HttpLimits.NEW_CONNECTION_BYTES, client::close)
                     .orElse(null);
             if (place != null) {
                 setAttribute(PLACE, place);
@@ -154,6 +154,7 @@ final class HttpConnections extends HttpConnectionFactory {
         protected RequestHandler newRequestHandler() {
             return new RequestHandler() {
                 private int headers;
+                private boolean isUsed;
 
                 @Override
                 public void messageBegin() {
@@ -190,6 +191,11 @@ final class HttpConnections extends HttpConnectionFactory {
                 @Override
                 public boolean messageComplete() {
                     arrived();
+                    Place own = place;
+                    if (!isUsed && own != null) {
+                        isUsed = true;
+                        own.resize(HttpLimits.CONNECTION_BYTES);
+                    }
                     return super.messageComplete();
                 }
             };

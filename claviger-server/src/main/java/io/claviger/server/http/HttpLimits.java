@@ -19,8 +19,11 @@ final class HttpLimits {
     /** The limit of the headers and trailers of a request. Each takes about 150 bytes, however short it is. */
     static final int MAX_HEADERS = 100;
 
+    /** The approximate memory of a connection before its first request. */
+    static final int NEW_CONNECTION_BYTES = 3 * 1024;
+
     /** The approximate memory of a connection with usual headers, between two requests. */
-    static final int CONNECTION_BYTES = 3 * 1024;
+    static final int CONNECTION_BYTES = 5 * 1024;
 
     /** The length up to which the request line with the headers is usual. */
     static final int USUAL_HEADER_BYTES = 512;

@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *       says how much memory one of its connections takes.
  * <li>If the server has a password, clients that have not sent it yet may use an eighth of the places, and each has 30
  *     s. When there are too many, the one that has waited longest is closed. Regular clients send the password at once.
- * <li>A connection whose call waits for a lock counts in the limit of waiting calls, instead of the places of its address.
+ * <li>A connection whose call waits for a lock counts in the limit of waiting calls, instead of the places and the memory of
+ *     its address.
  * </ul>
  */
 public final class Places {
@@ -288,6 +289,7 @@ public final class Places {
                     waits = true;
                     waiting++;
                     leaveNetwork();
+                    countForNetwork(-bytes);
                 }
                 return waits;
             }
@@ -300,6 +302,7 @@ public final class Places {
                     waits = false;
                     waiting--;
                     takenFrom.merge(network, 1, Integer::sum);
+                    countForNetwork(bytes);
                 }
             }
         }
@@ -319,9 +322,15 @@ public final class Places {
 
         private void count(int now) {
             takenBytes += now - bytes;
-            long ofNetwork = bytesFrom.getOrDefault(network, 0L) + now - bytes;
-            bytesFrom.compute(network, (key, before) -> ofNetwork == 0 ? null : ofNetwork);
+            if (!waits) {
+                countForNetwork(now - bytes);
+            }
             bytes = now;
+        }
+
+        private void countForNetwork(int more) {
+            long ofNetwork = bytesFrom.getOrDefault(network, 0L) + more;
+            bytesFrom.compute(network, (key, before) -> ofNetwork == 0 ? null : ofNetwork);
         }
 
         /** Frees the place, because the connection has ended. */

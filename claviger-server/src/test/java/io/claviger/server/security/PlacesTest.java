@@ -120,6 +120,25 @@ class PlacesTest {
     }
 
     @Test
+    void waitingCallsLeaveTheirAddressItsMemoryForNewConnections() {
+        Places places = new Places(20_000, false, 4 * 4_000_000, 0);
+        List<Place> taken = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            taken.add(places.enter(GREEDY, 10_000, () -> {}).orElseThrow());
+            assertThat(taken.get(i).beginWait()).isTrue();
+        }
+        taken.forEach(Place::endWait);
+        assertThat(places.enter(GREEDY, 10_000, () -> {})).isEmpty();
+
+        taken.subList(0, 150).forEach(Place::beginWait);
+        taken.forEach(Place::leave);
+        for (int i = 0; i < 200; i++) {
+            assertThat(places.enter(GREEDY, 10_000, () -> {})).isPresent();
+        }
+        assertThat(places.enter(GREEDY, 10_000, () -> {})).isEmpty();
+    }
+
+    @Test
     void onlySomeRefusedConnectionsStayOpen() {
         Refusals refusals = new Places(1, false).refusals();
         for (int i = 0; i < Refusals.MAX_OPEN; i++) {
