@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * Calls the API for locks and records. In bodies, ' stands for ".
  */
 final class ApiClient {
-    private static final HttpClient HTTP =
+    static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private final URI server;
