@@ -57,6 +57,12 @@ final class BackgroundThread {
     /** The connections that calling threads read. Used by this thread only. */
     private final List<SelectionKey> leftToCallers = new ArrayList<>();
 
+    /** Used by this thread only. */
+    private final Polling polling = new Polling(Polling.SHARED_NANOS);
+
+    /** Whether this thread sleeps, or is about to. Otherwise it finds a new action without a wake-up. */
+    private volatile boolean sleeps;
+
     private final Thread thread = new Thread(this::run, "claviger-client");
 
     private BackgroundThread() {
@@ -88,8 +94,10 @@ final class BackgroundThread {
     /** Runs an action on this thread. */
     void execute(Runnable action) {
         actions.add(action);
-        selector.wakeup();
-        LockSupport.unpark(thread);
+        if (sleeps) {
+            selector.wakeup();
+            LockSupport.unpark(thread);
+        }
     }
 
     /** Removes closed connections from the selector. Only then does the operating system close their sockets. */
@@ -154,12 +162,38 @@ final class BackgroundThread {
     private void awaitWork() throws IOException {
         // An application may interrupt all threads of a group. While the flag is set, this thread could not sleep.
         var unused = Thread.interrupted();
-        if (selector.keys().isEmpty()) {
-            // A JVM that exits waits 0.3 s for threads in native code, such as that of a selector.
-            LockSupport.park(this);
-        } else {
-            // 0 means no timeout.
-            selector.select(this::ready, leftToCallers.isEmpty() ? 0 : LOOK_MILLIS);
+        long begun = System.nanoTime();
+        if (!poll(begun)) {
+            sleep();
+        }
+        polling.waited(System.nanoTime() - begun);
+    }
+
+    /** Looks for work without sleeping, while that pays. Returns whether it found some. */
+    private boolean poll(long begun) throws IOException {
+        while (System.nanoTime() - begun < polling.allowedNanos()) {
+            if (selector.selectNow(this::ready) > 0 || !actions.isEmpty()) {
+                return true;
+            }
+            Polling.giveWay();
+        }
+        return false;
+    }
+
+    private void sleep() throws IOException {
+        sleeps = true;
+        try {
+            if (!actions.isEmpty()) {
+                selector.selectNow(this::ready);
+            } else if (selector.keys().isEmpty()) {
+                // A JVM that exits waits 0.3 s for threads in native code, such as that of a selector.
+                LockSupport.park(this);
+            } else {
+                // 0 means no timeout.
+                selector.select(this::ready, leftToCallers.isEmpty() ? 0 : LOOK_MILLIS);
+            }
+        } finally {
+            sleeps = false;
         }
     }
 

@@ -70,7 +70,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         Timers timers = new Timers();
         this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
         this.pings = new Pings(settings, time, connector::execute, listener, timers);
-        this.queue = new SendQueue(heartbeats::sent, connector.minFramesUnderWay());
+        this.queue = new SendQueue(heartbeats::sent, connector.framesUnderWay());
         this.reconnection = new Reconnection(settings, time, connector::execute, this);
     }
 
@@ -284,7 +284,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         SendTime sent;
         boolean flush;
         synchronized (this) {
-            request = queue.answered(response, time);
+            request = queue.answered(response);
             if (request == null) {
                 return;
             }
@@ -322,9 +322,6 @@ final class ClientSession implements Outbox, Reconnection.Target {
 
     private void notice(Event event, @Nullable SendTime before) {
         if (event instanceof Event.Granted granted) {
-            synchronized (this) {
-                queue.grantedLate();
-            }
             if (!listener.granted(granted.key(), granted.token(), before)) {
                 giveBack(granted.key());
             }

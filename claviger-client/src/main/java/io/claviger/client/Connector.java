@@ -42,9 +42,12 @@ public interface Connector extends AutoCloseable {
         return EnumSet.allOf(Capability.class);
     }
 
-    /** Returns how many frames with new requests the client sends at least before it waits for a response. */
-    default int minFramesUnderWay() {
-        return 1;
+    /**
+     * Returns how many frames with new requests may be unanswered at once. Meanwhile the client collects requests for the
+     * next frame, so many threads share a frame and its cost.
+     */
+    default int framesUnderWay() {
+        return 2;
     }
 
     /** Returns the name of a server in messages. */

@@ -2,11 +2,9 @@ package io.claviger.client;
 
 import io.claviger.engine.ByteWriter;
 import io.claviger.engine.Command;
-import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.spi.SendTime;
-import io.claviger.spi.TimeSource;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
@@ -27,18 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class SendQueue {
     /** The command that renews a session. */
     static final Request HEARTBEAT = new Request.Apply(0, new Command.RenewSession(Origin.NONE));
-
-    /**
-     * How many frames with new requests may be unanswered at once. Meanwhile the queue collects requests for the next frame, so many
-     * threads share a frame and its cost.
-     */
-    private static final int MAX_FRAMES_UNDER_WAY = 2;
-
-    /**
-     * If the last response came within this time, only one frame is unanswered at once. So frames carry more requests, and none of them waits
-     * longer than this. Locks that this client's threads wait for are an exception: their release should not wait at all.
-     */
-    private static final long FAST_ANSWER_NANOS = 200_000;
 
     private static final int MAX_REQUESTS_PER_FRAME = 1_024;
 
@@ -64,31 +50,19 @@ final class SendQueue {
 
     private final ByteWriter out = new ByteWriter();
 
-    private final ArrayDeque<Frame> underWay = new ArrayDeque<>();
-    private final int minUnderWay;
-    private int maxUnderWay = MAX_FRAMES_UNDER_WAY;
+    /** The highest request number in each unanswered frame. */
+    private final ArrayDeque<Long> underWay = new ArrayDeque<>();
 
-    /** Whether the last grant came after a wait in the server's queue. */
-    private boolean waitedForLocks;
+    private final int maxUnderWay;
 
     private long frame;
 
     /** The number of the first request that was not sent on an earlier connection. */
     private long firstOfConnection = 1;
 
-    /**
-     * An unanswered frame.
-     *
-     * @param newest the highest request number in it
-     */
-    private record Frame(long newest, long sentNanos) {}
-
-    SendQueue(HeartbeatSent heartbeatSent) {
-        this(heartbeatSent, 1);
-    }
-
-    SendQueue(HeartbeatSent heartbeatSent, int minUnderWay) {
-        this.minUnderWay = minUnderWay;
+    /** Creates a queue; see {@link Connector#framesUnderWay}. */
+    SendQueue(HeartbeatSent heartbeatSent, int maxUnderWay) {
+        this.maxUnderWay = maxUnderWay;
         this.heartbeatSent = heartbeatSent;
     }
 
@@ -159,7 +133,7 @@ final class SendQueue {
     }
 
     private boolean takesUnsent() {
-        return underWay.size() < Math.max(minUnderWay, maxUnderWay) && !unanswered.isFull();
+        return underWay.size() < maxUnderWay && !unanswered.isFull();
     }
 
     /** Makes the next frame. The buffer is valid until another frame is made. */
@@ -184,7 +158,7 @@ final class SendQueue {
             times.put(frame, now);
         }
         if (unanswered.nextNumber() - 1 > newest) {
-            underWay.add(new Frame(unanswered.nextNumber() - 1, now.nanos()));
+            underWay.add(unanswered.nextNumber() - 1);
         }
         return end(begin);
     }
@@ -221,21 +195,12 @@ final class SendQueue {
 
     /** Removes the answered request and returns it. Returns null if it was already answered. */
     @Nullable
-    PendingRequest answered(Response response, TimeSource time) {
+    PendingRequest answered(Response response) {
         PendingRequest request = unanswered.remove(response.sequence());
-        if (response instanceof Response.Told told && told.event() instanceof Event.Granted) {
-            waitedForLocks = false;
-        }
-        while (!underWay.isEmpty() && underWay.getFirst().newest() <= unanswered.floor()) {
-            long answeredAfter = time.nanoTime() - underWay.removeFirst().sentNanos();
-            maxUnderWay = answeredAfter < FAST_ANSWER_NANOS && !waitedForLocks ? 1 : MAX_FRAMES_UNDER_WAY;
+        while (!underWay.isEmpty() && underWay.getFirst() <= unanswered.floor()) {
+            underWay.removeFirst();
         }
         return request;
-    }
-
-    /** Notes that a lock was granted to a request that had to wait for it. */
-    void grantedLate() {
-        waitedForLocks = true;
     }
 
     /** Returns when a frame was sent. Returns null if the frame is forgotten. */

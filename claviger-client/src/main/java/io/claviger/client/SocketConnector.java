@@ -40,6 +40,9 @@ final class SocketConnector implements Connector {
 
     private final SocketSharing sharing = new SocketSharing();
 
+    /** For callers that wait for the background thread. */
+    private final Polling polling = new Polling(Polling.SHARED_NANOS);
+
     private volatile @Nullable SocketStream current;
     private volatile @Nullable Throwable broken;
 
@@ -141,26 +144,47 @@ final class SocketConnector implements Connector {
             if (!alone || isVirtual(me) || !sharing.countWaitAlone()) {
                 readInBackground();
             }
-            var unused = future.whenComplete((value, failure) -> wake(me));
-            // Lets a ForkJoinPool start another thread while this one waits. Otherwise waiting threads could block the
-            // pool.
-            ForkJoinPool.managedBlock(new ForkJoinPool.ManagedBlocker() {
-                @Override
-                public boolean isReleasable() {
-                    return future.isDone();
-                }
-
-                @Override
-                public boolean block() {
-                    waitFor(future, limitNanos);
-                    return true;
-                }
-            });
+            if (sharing.isSharedByFew() && !isVirtual(me)) {
+                pollThenSleep(future, limitNanos);
+            } else {
+                sleep(future, limitNanos);
+            }
         } catch (InterruptedException interrupted) {
             me.interrupt();
         } finally {
             sharing.endWait();
         }
+    }
+
+    private void pollThenSleep(CompletableFuture<?> future, long limitNanos) throws InterruptedException {
+        long begun = System.nanoTime();
+        long allowed = Math.min(polling.allowedNanos(), limitNanos);
+        while (!future.isDone() && System.nanoTime() - begun < allowed) {
+            Polling.giveWay();
+        }
+        if (!future.isDone()) {
+            sleep(future, limitNanos == Long.MAX_VALUE ? limitNanos : limitNanos - allowed);
+        }
+        polling.waited(System.nanoTime() - begun);
+    }
+
+    private void sleep(CompletableFuture<?> future, long limitNanos) throws InterruptedException {
+        Thread me = Thread.currentThread();
+        var unused = future.whenComplete((value, failure) -> wake(me));
+        // Lets a ForkJoinPool start another thread while this one waits. Otherwise waiting threads could block the
+        // pool.
+        ForkJoinPool.managedBlock(new ForkJoinPool.ManagedBlocker() {
+            @Override
+            public boolean isReleasable() {
+                return future.isDone();
+            }
+
+            @Override
+            public boolean block() {
+                waitFor(future, limitNanos);
+                return true;
+            }
+        });
     }
 
     @Override

@@ -10,6 +10,9 @@ final class SocketSharing {
     /** After this many waits without another thread that waits too, callers use the socket themselves again. */
     static final int WAITS_ALONE = 64;
 
+    /** If more threads than this wait, they do not poll: they would take the cores from those that have work. */
+    private static final int FEW = 4;
+
     /** How many threads wait for a response now. */
     private final AtomicInteger waiting = new AtomicInteger();
 
@@ -54,6 +57,11 @@ final class SocketSharing {
     /** Returns whether the background thread writes and reads for all threads of the client. */
     boolean isShared() {
         return shared;
+    }
+
+    /** Returns whether the background thread reads for only a few waiting threads. */
+    boolean isSharedByFew() {
+        return shared && waiting.get() <= FEW;
     }
 
     /** Returns whether a single thread waits, which reads the socket itself or is about to. */

@@ -52,7 +52,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     private boolean anyFrame;
 
     /** Used by the reader. */
-    private final Polling polling = new Polling();
+    private final Polling polling = new Polling(Polling.ALONE_NANOS);
 
     private volatile @Nullable SocketChannel channel;
     private volatile @Nullable Transport transport;
@@ -189,7 +189,6 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
      *
      * @return whether this thread was the reader
      */
-    @SuppressWarnings("ThreadPriorityCheck") // Only the speed depends on the yield.
     boolean readFor(CompletableFuture<?> future, long limitNanos) {
         Reader me = Reader.begin();
         if (transport == null || ended || !reader.compareAndSet(null, me)) {
@@ -208,8 +207,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
                     // 0 would mean no timeout.
                     waiting.select(key -> {}, Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos - waitedNanos)));
                 } else if (waitedNanos > 0) {
-                    // A server on this host may be waiting for the core on which this thread polls.
-                    Thread.yield();
+                    Polling.giveWay();
                 }
                 receive();
                 waitedNanos = System.nanoTime() - me.sinceNanos();

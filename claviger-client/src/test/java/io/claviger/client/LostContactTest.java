@@ -246,15 +246,19 @@ class LostContactTest extends VirtualFixture {
         a.lose(true, true);
         CompletableFuture<Optional<Lease>> sent = a.locks.lock("x").acquireAsync(Duration.ofSeconds(1));
         network.settle();
+        CompletableFuture<Optional<Lease>> second = a.locks.lock("z").acquireAsync(Duration.ofSeconds(1));
+        network.settle();
         CompletableFuture<Optional<Lease>> unsent = a.locks.lock("y").acquireAsync(Duration.ofSeconds(1));
         passSeconds(2.5);
         assertThat(failure(sent)).isInstanceOf(IndeterminateException.class);
+        assertThat(failure(second)).isInstanceOf(IndeterminateException.class);
         assertThat(failure(unsent)).isInstanceOf(UnavailableException.class).hasMessageContaining("not asked for");
         a.lose(false, false);
         a.cut();
         passSeconds(2);
         assertFree(b, "x");
         assertFree(b, "y");
+        assertFree(b, "z");
     }
 
     @Test

@@ -6,10 +6,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that callers poll only while the answers come fast. */
 class PollingTest {
-    private static final long FAST_NANOS = Polling.LIMIT_NANOS / 2;
-    private static final long SLOW_NANOS = Polling.LIMIT_NANOS * 2;
+    private static final long FAST_NANOS = Polling.ALONE_NANOS / 2;
+    private static final long SLOW_NANOS = Polling.ALONE_NANOS * 2;
 
-    private final Polling polling = new Polling();
+    private final Polling polling = new Polling(Polling.ALONE_NANOS);
 
     private int pollsIn(int waits, long nanosEach) {
         int polls = 0;

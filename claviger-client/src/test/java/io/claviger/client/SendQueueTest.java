@@ -11,14 +11,13 @@ import io.claviger.spi.SendTime;
 import io.claviger.test.VirtualTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SendQueueTest {
     @Test
     void S7_aRequestOfARefusedConnectionCountsFromItsNextSending() {
-        SendQueue queue = new SendQueue((frame, time) -> {});
+        SendQueue queue = new SendQueue((frame, time) -> {}, 2);
         SendTime first = SendTime.now(SystemTime.INSTANCE);
         queue.opening(new Request.Open("", 1, ""), first);
         queue.startOver(List.of());
@@ -35,27 +34,16 @@ class SendQueueTest {
     }
 
     @Test
-    void aSecondFrameLeavesOnlyIfAnswersAreSlow_orThreadsWaitForLocks() {
-        Duration fast = Duration.ofNanos(50_000);
-        assertThat(sendsSecondFrame(fast, false)).isFalse();
-        assertThat(sendsSecondFrame(fast, true)).isTrue();
-        assertThat(sendsSecondFrame(Duration.ofMillis(1), false)).isTrue();
-    }
-
-    /** Returns whether a second frame leaves before the answer to the first, if an earlier answer took a certain time. */
-    private static boolean sendsSecondFrame(Duration answerTime, boolean locksAreWaitedFor) {
+    void aThirdFrameWaitsForTheAnswerToTheFirst() {
         VirtualTime time = new VirtualTime();
-        SendQueue queue = new SendQueue((frame, sent) -> {});
+        SendQueue queue = new SendQueue((frame, sent) -> {}, 2);
         queue.opening(new Request.Open("", 1, ""), SendTime.now(time));
-        PendingRequest answered = send(queue, time);
-        time.advance(answerTime);
-        if (locksAreWaitedFor) {
-            queue.grantedLate();
-        }
-        queue.answered(new Response.Told(answered.sequence, new Event.SessionRenewed(1)), time);
-        send(queue, time);
+        PendingRequest first = send(queue, time);
+        assertThat(send(queue, time).sent).isNotNull();
         queue.add(renewal(time));
-        return queue.hasNext();
+        assertThat(queue.hasNext()).isFalse();
+        queue.answered(new Response.Told(first.sequence, new Event.SessionRenewed(1)));
+        assertThat(queue.hasNext()).isTrue();
     }
 
     private static PendingRequest send(SendQueue queue, VirtualTime time) {

@@ -60,7 +60,7 @@ final class PostgresConnector implements Connector {
     }
 
     @Override
-    public int minFramesUnderWay() {
+    public int framesUnderWay() {
         return FRAMES_UNDER_WAY;
     }
 
