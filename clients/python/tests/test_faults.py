@@ -72,23 +72,34 @@ def test_K4_an_error_says_whether_the_write_perhaps_happened(client, proxy, name
         assert failed.value.maybe_applied and until(lambda: client.records.get(name)).text == "b"
 
 
-def _survives(client, name, threads, server, fault):
+def _survives(client, name, threads, server, fault, native_url):
+    """A waiter of the Java client stands between two of this package."""
+
+    def in_python():
+        with client.lock(name) as following:
+            return following.token
+
+    def in_java():
+        return int(command("run", "--url", native_url, name, "--", "printenv", "CLAVIGER_TOKEN").stdout)
+
+    waiting = []
     with client.lock(name, ttl=120) as lease:
-        waiting = threads.submit(client.lock(name).acquire)
-        until(lambda: server.waiters(name))
+        for waiter in (in_python, in_java, in_python):
+            waiting.append(threads.submit(waiter))
+            until(lambda: server.waiters(name) == len(waiting))
         fault()
         client.records.put(name, "still held", guard=lease)
-        assert not waiting.done()
-    with waiting.result(LIMIT) as following:
-        assert following.token > lease.token
+        assert not any(each.done() for each in waiting)
+    tokens = [lease.token, *(each.result(LIMIT) for each in waiting)]
+    assert tokens == sorted(set(tokens))
 
 
-def test_H5_a_holder_and_a_waiter_survive_a_restart(tmp_path, name, threads):
+def test_H5_a_holder_and_the_queue_survive_a_restart(tmp_path, name, threads):
     with Server(tmp_path) as server, claviger.connect(server.url, connect_timeout=LIMIT) as client:
-        _survives(client, name, threads, server, lambda: (server.kill(), server.start()))
+        _survives(client, name, threads, server, lambda: (server.kill(), server.start()), server.native_url)
 
 
-def test_H5_a_holder_and_a_waiter_survive_the_death_of_the_leader(tmp_path, name, threads):
+def test_H5_H1_a_holder_and_the_queue_survive_the_death_of_the_leader(tmp_path, name, threads):
     with contextlib.ExitStack() as stack:
         ports = {node: stack.enter_context(reserved_port()).getsockname()[1] for node in "abc"}
         members = ",".join(f"{node}=127.0.0.1:{port}" for node, port in ports.items())
@@ -105,4 +116,5 @@ def test_H5_a_holder_and_a_waiter_survive_the_death_of_the_leader(tmp_path, name
         leader = until(leading)[0]
         urls = [leader.url, *(node.url for node in nodes.values() if node is not leader)]
         client = stack.enter_context(claviger.connect(urls, connect_timeout=LIMIT))
-        _survives(client, name, threads, leader, leader.kill)
+        native_url = "claviger://" + ",".join(f"127.0.0.1:{node.native_port}" for node in nodes.values())
+        _survives(client, name, threads, leader, leader.kill, native_url)
