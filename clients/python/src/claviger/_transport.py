@@ -20,7 +20,7 @@ from ._settings import Settings
 from ._url import Server
 
 ANSWER_TIMEOUT = 4.0
-"""The time after which a call moves on to the next server. A running server answers within 3 s, if only with 503."""
+"""The time after which a call moves on to the next server. Except in a burst, a server answers within 3 s."""
 
 _GRACE = 3.0
 _MAX_PAUSE = 0.25

@@ -145,6 +145,7 @@ final class LockApi {
     }
 
     private static Wait wait(Context context, Fields fields, String field) {
-        return new Wait(fields.nanos(field, 0, MAX_WAIT_SECONDS, 0), WaitingCall.admission(context));
+        long nanos = fields.nanos(field, 0, MAX_WAIT_SECONDS, 0);
+        return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCall.admission(context));
     }
 }

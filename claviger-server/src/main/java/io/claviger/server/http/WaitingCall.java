@@ -21,6 +21,9 @@ final class WaitingCall {
         WaitingCall call =
                 new WaitingCall(Objects.requireNonNull(HttpConnections.placeOf(request.getConnectionMetaData())));
         Request.addCompletionListener(request, failure -> call.answered());
+        // In a burst, the call waits for the engine first. Meanwhile it must not keep other connections of its address
+        // out.
+        call.admit();
         return call::admit;
     }
 

@@ -20,9 +20,6 @@ import org.slf4j.LoggerFactory;
 
 /** The engine as one requester uses it. Used on the engine's thread, where all its stages complete too. */
 record Engine(Gate gate, Gate.Pass pass, Requester requester, MachineLoop loop) {
-    /** How long a call waits for the engine. After that, its client is told to repeat it. */
-    static final long ANSWER_MILLIS = 3_000;
-
     private static final Logger log = LoggerFactory.getLogger(Engine.class);
 
     Engine(Gate gate, Requester requester, MachineLoop loop) {

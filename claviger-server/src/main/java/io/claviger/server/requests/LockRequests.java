@@ -35,6 +35,7 @@ public final class LockRequests {
 
     private final Gate gate;
     private final MachineLoop loop;
+    private final Patience patience = new Patience(System::nanoTime);
 
     // The fields below are confined to the engine's thread.
     private final Map<OwnerKey, Request> active = new HashMap<>();
@@ -95,9 +96,7 @@ public final class LockRequests {
         Call call = new Call(new Engine(gate, from, loop), step, waitsAfter, wait, new CompletableFuture<>());
         loop.run(() ->
                 active.computeIfAbsent(keys.grant(), key -> new Request(keys)).add(call));
-        return call.answered()
-                .completeOnTimeout(UNANSWERED, Engine.ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-                .thenCompose(Function.identity());
+        return patience.limit(call.answered(), UNANSWERED).thenCompose(Function.identity());
     }
 
     /** Does the work of a call. */

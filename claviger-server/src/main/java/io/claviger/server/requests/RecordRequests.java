@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -28,6 +27,7 @@ public final class RecordRequests {
 
     private final Gate gate;
     private final MachineLoop loop;
+    private final Patience patience = new Patience(System::nanoTime);
 
     /** Confined to the engine's thread. */
     private final OwnerKeys secrets = new OwnerKeys();
@@ -130,6 +130,6 @@ public final class RecordRequests {
                 CompletableFuture.completedStage(new Engine(gate, from, loop)).thenCompose(work),
                 result::complete,
                 failure -> result.complete(Engine.unanswered(failure))));
-        return result.completeOnTimeout(Plain.UNANSWERED, Engine.ANSWER_MILLIS, TimeUnit.MILLISECONDS);
+        return patience.limit(result, Plain.UNANSWERED);
     }
 }
