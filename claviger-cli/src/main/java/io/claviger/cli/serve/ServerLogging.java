@@ -21,6 +21,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
@@ -63,7 +64,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         layout.start();
         LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
         encoder.setContext(context);
-        encoder.setLayout(layout);
+        encoder.setLayout(new WithoutRequestIds(layout));
         encoder.start();
         ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
         appender.setContext(context);
@@ -83,6 +84,22 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         context.getLogger("com.alipay").setLevel(Level.ERROR);
         // This logger warns of invalid host names in requests. The server answers them with status 400.
         context.getLogger("org.eclipse.jetty.util.HostPort").setLevel(Level.ERROR);
+    }
+
+    /** Hides the secret ids of HTTP requests, because Jetty puts the path into some of its warnings. */
+    private static final class WithoutRequestIds extends LayoutBase<ILoggingEvent> {
+        private static final Pattern ID = Pattern.compile("(/api/v1/requests/)[A-Za-z0-9_-]+");
+
+        private final Layout<ILoggingEvent> layout;
+
+        WithoutRequestIds(Layout<ILoggingEvent> layout) {
+            this.layout = layout;
+        }
+
+        @Override
+        public String doLayout(ILoggingEvent event) {
+            return ID.matcher(layout.doLayout(event)).replaceAll("$1ID");
+        }
     }
 
     /** Writes {@code 2026-11-21T04:07:00.123Z WARN io.claviger.server.X: message}, with a stack trace below it. */
