@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CycleLoad {
     private static final String USAGE =
-            "CycleLoad service=claviger|redis|postgres|etcd|zookeeper|shedlock|registry at=URI-or-port [server-pid=N,...]\n"
+            "CycleLoad service=claviger|http|redis|postgres|etcd|etcd-json|zookeeper|shedlock|registry at=URI-or-port [server-pid=N,...]\n"
                     + "each line of the input: " + CycleTurn.USAGE;
 
     /** Timeout for a thread's last acquire and release. After that the run is given up. */

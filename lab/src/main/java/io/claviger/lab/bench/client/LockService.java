@@ -24,7 +24,8 @@ interface LockService extends AutoCloseable {
     /**
      * Opens the service with the given name.
      *
-     * @param name {@code claviger}, {@code redis}, {@code postgres}, {@code etcd}, {@code zookeeper}, {@code shedlock} or {@code registry}
+     * @param name {@code claviger}, {@code http} (its HTTP API), {@code redis}, {@code postgres}, {@code etcd}, {@code etcd-json},
+     *     {@code zookeeper}, {@code shedlock} or {@code registry}
      * @param address a URI for Claviger, a JDBC URL for PostgreSQL and the last two, a port on 127.0.0.1 for the others
      * @throws IllegalArgumentException if there is no such service
      */
@@ -35,12 +36,14 @@ interface LockService extends AutoCloseable {
             case "postgres" -> new PostgresService(address);
             case "etcd" -> new EtcdService(Integer.parseInt(address));
             case "zookeeper" -> new ZooKeeperService(Integer.parseInt(address));
+            case "http" -> new HttpService(Integer.parseInt(address));
+            case "etcd-json" -> new EtcdJsonService(Integer.parseInt(address));
             case "shedlock" -> JdbcPeers.shedLock(address);
             case "registry" -> JdbcPeers.registry(address);
             default ->
                 throw new IllegalArgumentException(
-                        "service is claviger, redis, postgres, etcd, zookeeper, shedlock or registry, not '" + name
-                                + "'");
+                        "service is claviger, http, redis, postgres, etcd, etcd-json, zookeeper, shedlock or registry, not '"
+                                + name + "'");
         };
     }
 }

@@ -1,0 +1,110 @@
+package io.claviger.lab.bench.client;
+
+import com.google.gson.JsonParser;
+import io.claviger.lab.Arguments;
+import io.claviger.lab.LiveHeap;
+import io.claviger.lab.Load;
+import io.claviger.lab.Result;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Lets many HTTP calls wait for one lock, each on its own connection, and measures the server's heap. The calls are sent
+ * without a pause. Meanwhile the holder must be able to renew.
+ */
+public final class WaitingCalls {
+    private static final String USAGE = "WaitingCalls port=N server-pid=N [calls=10000]";
+    private static final String NAME = "crowded";
+
+    /** A call waits for 30 s at most. */
+    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(25);
+
+    private final int port;
+    private final long serverPid;
+    private final int count;
+    private final List<JsonConnection> connections = new ArrayList<>();
+
+    private WaitingCalls(int port, long serverPid, int count) {
+        this.port = port;
+        this.serverPid = serverPid;
+        this.count = count;
+    }
+
+    /** Runs the measurement. The exit status is 1 if a call did not wait, and 2 for wrong options. */
+    public static void main(String[] words) {
+        Load.main("WaitingCalls", USAGE, () -> {
+            Arguments given = new Arguments(words);
+            int port = Integer.parseInt(given.text("port"));
+            long serverPid = Long.parseLong(given.text("server-pid"));
+            int count = (int) given.number("calls", 10_000, 1, 100_000);
+            given.finish();
+            return new WaitingCalls(port, serverPid, count)::run;
+        });
+    }
+
+    private boolean run() throws IOException, InterruptedException {
+        try (JsonConnection holder = new JsonConnection(port)) {
+            String held = HttpService.newRequest();
+            holder.call("PUT", held, HttpService.terms(NAME)).expect(200);
+            long emptyBytes = LiveHeap.of(serverPid);
+            long began = System.nanoTime();
+            for (int i = 0; i < count; i++) {
+                connections.add(new JsonConnection(port));
+                connections.get(i).send("PUT", HttpService.newRequest(), HttpService.terms(NAME));
+            }
+            Map<String, Integer> answered = awaitQueue(holder, began);
+            double seconds = (System.nanoTime() - began) / 1e9;
+            long waitingBytes = LiveHeap.of(serverPid);
+            holder.call("POST", held + "/renew", "").expect(200);
+            System.out.println(new Result()
+                    .put("calls", count)
+                    .put("waiting", connections.size())
+                    .put("queued_after_s", seconds)
+                    .put("heap_mib", waitingBytes / (double) (1 << 20))
+                    .put("bytes_per_call", (waitingBytes - emptyBytes) / count));
+            answered.forEach((answer, calls) -> System.err.println(calls + " calls got " + answer));
+            return answered.isEmpty();
+        } finally {
+            connections.forEach(JsonConnection::close);
+        }
+    }
+
+    /** Waits until each call is in the queue or has an answer. Returns how often each answer came. */
+    private Map<String, Integer> awaitQueue(JsonConnection holder, long began)
+            throws IOException, InterruptedException {
+        Map<String, Integer> answered = new TreeMap<>();
+        while (queued(holder) < connections.size()) {
+            if (System.nanoTime() - began > PATIENCE_NANOS) {
+                throw new IllegalStateException(
+                        "only " + queued(holder) + " calls have reached the queue: " + answered);
+            }
+            TimeUnit.MILLISECONDS.sleep(100);
+            removeAnswered(answered);
+        }
+        removeAnswered(answered);
+        return answered;
+    }
+
+    private void removeAnswered(Map<String, Integer> answered) throws IOException {
+        for (int i = connections.size() - 1; i >= 0; i--) {
+            if (connections.get(i).hasReply()) {
+                try (JsonConnection done = connections.remove(i)) {
+                    JsonConnection.Reply reply = done.receive();
+                    answered.merge(reply.status() + " " + reply.body().strip(), 1, Integer::sum);
+                }
+            }
+        }
+    }
+
+    private static int queued(JsonConnection holder) {
+        JsonConnection.Reply busy = holder.call("PUT", HttpService.newRequest(), "{\"name\":\"" + NAME + "\"}");
+        return JsonParser.parseString(busy.expect(423))
+                .getAsJsonObject()
+                .get("waiting")
+                .getAsInt();
+    }
+}
