@@ -7,6 +7,7 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.NodeAuthority;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
 import java.io.IOException;
@@ -66,12 +67,19 @@ final class ServerCheck {
     /** Reads all files as the server does. */
     private boolean readsAllFiles() {
         try {
+            if (config.cluster().isPresent()) {
+                NodeAuthority.check(config.security(), nodeAuthority());
+            }
             Guard.open(config.security(), config.maxConnections()).close();
             return true;
         } catch (BadSecurityFileException unusable) {
             findings.unusable(unusable);
             return false;
         }
+    }
+
+    private Optional<Path> nodeAuthority() {
+        return config.cluster().flatMap(ClusterConfig::tls).map(ClusterConfig.NodeTls::authority);
     }
 
     private void checkCertificate(Path file) {
@@ -82,8 +90,7 @@ final class ServerCheck {
                     .map(ServerAddress::host)
                     .toList();
             boolean isGood = new CertificateCheck(findings).check("the server on this host", own, hosts);
-            Optional<Path> authority =
-                    config.cluster().flatMap(ClusterConfig::tls).map(ClusterConfig.NodeTls::authority);
+            Optional<Path> authority = nodeAuthority();
             if (authority.isPresent() && !isSigned(own, authority.get())) {
                 findings.fault("The certificate " + file + " is not signed by " + authority.get()
                         + ", so the other nodes refuse it. Set node-ca to the CA that has signed it.");
