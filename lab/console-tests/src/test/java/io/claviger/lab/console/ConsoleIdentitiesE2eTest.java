@@ -126,6 +126,9 @@ class ConsoleIdentitiesE2eTest extends BrowserTest {
         visit("");
         signIn("ops");
         see("", "held by ops secret-payroll", "administrator-overview");
+        visit("sessions");
+        // The overview names this client too.
+        assertShows(main().locator("h1"), "Sessions");
         see("sessions", "billing export.py", "administrator-sessions");
         see("lock/billing%2Finvoices", "Force release", "administrator-lock");
         Page second = newTab(page.context());
