@@ -232,10 +232,7 @@ class DoctorTest {
         try (ServerSocket b = new ServerSocket(0, 1, here);
                 ServerSocket c = new ServerSocket(0, 1, here)) {
             String nodes = "a=127.0.0.1:1,b=127.0.0.1:" + b.getLocalPort() + ",c=127.0.0.1:" + c.getLocalPort();
-            replace(
-                    "server.yaml",
-                    "text-port: 0",
-                    "text-port: 0\nnode: a\ncluster: " + nodes + "\nclient-ca: ca.pem");
+            replace("server.yaml", "text-port: 0", "text-port: 0\nnode: a\ncluster: " + nodes + "\nclient-ca: ca.pem");
             assertThat(run("doctor").out()).containsPattern("FAULT .*a client could bypass the access file");
         }
     }
