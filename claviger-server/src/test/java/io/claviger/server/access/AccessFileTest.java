@@ -66,7 +66,8 @@ class AccessFileTest {
             Files.writeString(Files.createDirectory(folder.resolve(version)).resolve("access.yaml"), version + ": {}");
         }
         Files.createSymbolicLink(folder.resolve("..data"), Path.of("a"));
-        AccessFile access = open(Files.createSymbolicLink(folder.resolve("access.yaml"), Path.of("..data/access.yaml")));
+        AccessFile access =
+                open(Files.createSymbolicLink(folder.resolve("access.yaml"), Path.of("..data/access.yaml")));
         Path next = Files.createSymbolicLink(folder.resolve("..data_tmp"), Path.of("b"));
         Files.move(next, folder.resolve("..data"), StandardCopyOption.ATOMIC_MOVE);
         settle(access);
