@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code claviger kv} on a table of an emulated DynamoDB, in the layout dynalock. */
+@Tag("full")
 class KvOnTableE2eTest {
     private static final AtomicInteger TABLES = new AtomicInteger();
 

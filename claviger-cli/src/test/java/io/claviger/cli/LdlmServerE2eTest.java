@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code ldlm-server} and {@code ldlm-lock} as processes. */
+@Tag("full")
 class LdlmServerE2eTest {
     private static final String LISTENING = "gRPC server started. Listening on 127.0.0.1:";
     private static final String PROGRAM = "ldlm-server: ";
@@ -125,7 +126,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void logLevelError_isQuiet() throws Exception {
         try (Program server = start(Map.of("LDLM_LOG_LEVEL", "ERROR"))) {
             io.claviger.cli.process.ToolProcess.until("it has a socket", () -> Files.exists(socket));
@@ -134,7 +134,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void termDuringTheStart_leavesNoSocket() throws Exception {
         try (Program server = start(Map.of())) {
             io.claviger.cli.process.ToolProcess.until("it has a socket", () -> Files.exists(socket));
@@ -144,7 +143,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void noClearOnDisconnect_keepsLocks() throws Exception {
         try (Program server = serve("-n")) {
             try (LdlmCalls client = new LdlmCalls(port(server), "")) {
@@ -157,7 +155,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void aSecondServerOnTheSameSocket_doesNotStart() throws Exception {
         try (Program first = serve()) {
             Program.Result second = start(Map.of()).await();
@@ -170,7 +167,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void aStaleSocket_afterAKill_isNoObstacle() throws Exception {
         try (Program first = serve()) {
             first.signal("KILL");
@@ -186,7 +182,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void theUsualSocket_isInTmpdir_andAnEmptyOneIsNone() throws Exception {
         Map<String, String> environment = Map.of("TMPDIR", folder.toString(), "LDLM_IPC_SOCKET_FILE", "");
         try (Program server =
@@ -216,7 +211,6 @@ class LdlmServerE2eTest {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @CsvSource(
             delimiter = '|',
             value = {
@@ -239,7 +233,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void clientAuthorities_thatCannotBeUsed() throws Exception {
         X509Bundle identity = new CertificateBuilder()
                 .ecp256()
@@ -269,7 +262,6 @@ class LdlmServerE2eTest {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @ValueSource(strings = {"--password=open-sesame", "--password_file=FILE"})
     void password_isAskedFor_andNeverShown(String option) throws Exception {
         String secret = "open-sesame";
@@ -289,7 +281,6 @@ class LdlmServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void passwordThatCannotBe_isNotShownEither() throws Exception {
         String bad = "open\tsesame";
         Program.Result result = start(Map.of("LDLM_PASSWORD", bad)).await();

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code claviger run} and {@code hold} on a table of an emulated DynamoDB. */
+@Tag("full")
 class RunOnTableE2eTest {
     private static final AtomicInteger TABLES = new AtomicInteger();
 
@@ -108,7 +109,6 @@ class RunOnTableE2eTest {
     }
 
     @Test
-    @Tag("full")
     void aJobRunsThoughTheTableAnswersOnlyAfterEightSeconds() throws Exception {
         try (FaultProxy proxy = proxy()) {
             proxy.hold(FaultProxy.Direction.TO_CLIENT);
@@ -130,7 +130,6 @@ class RunOnTableE2eTest {
     }
 
     @Test
-    @Tag("full") // waits
     void aJobSurvivesATableThatDoesNotAnswerForTenSeconds() throws Exception {
         try (FaultProxy proxy = proxy()) {
             Path up = directory.resolve("up");
@@ -225,7 +224,6 @@ class RunOnTableE2eTest {
     }
 
     @Test
-    @Tag("full")
     void theDefaultRegionOfOtherTools_isTaken() throws Exception {
         Map<String, String> environment = new HashMap<>(Emulated.environment());
         environment.put("AWS_REGION", "");
@@ -237,7 +235,6 @@ class RunOnTableE2eTest {
     }
 
     @Test
-    @Tag("full")
     void withoutRegionOrCredentials_itIsOneLine() throws Exception {
         Map<String, String> environment = new HashMap<>(Emulated.withoutAws());
         Program.Result noRegion = Program.java(
@@ -262,7 +259,6 @@ class RunOnTableE2eTest {
     }
 
     @Test
-    @Tag("full")
     void aMetadataServiceThatDoesNotAnswer_isNotWaitedForBeyondTheLimit() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             Map<String, String> environment = new HashMap<>(Emulated.withoutAws());

@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the security options of {@code claviger serve} with processes. */
+@Tag("full")
 class ServeSecurityE2eTest {
     private static final String SECRET = "open-sesame";
     private static final String TEXT_FRONT = "(?m)^text \\S+:(\\d+)$";

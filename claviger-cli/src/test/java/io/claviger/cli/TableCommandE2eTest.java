@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code claviger table} on an emulated DynamoDB. */
+@Tag("full")
 class TableCommandE2eTest {
     private static final AtomicInteger TABLES = new AtomicInteger();
 
@@ -162,7 +163,6 @@ class TableCommandE2eTest {
     }
 
     @Test
-    @Tag("full")
     void delete_asksAtATerminal() throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/script")), "skipped: no script, which makes a terminal");
         claviger("table", "create", table);

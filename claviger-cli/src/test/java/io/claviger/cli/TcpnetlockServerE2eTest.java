@@ -6,9 +6,11 @@ import io.claviger.testkit.UnknownHost;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code tcpnetlock_server} as a process. The expected behaviour is that of the original program. */
+@Tag("full")
 class TcpnetlockServerE2eTest {
     private static final String STARTED =
             "INFO:tcpnetlock\\.cli\\.tnl_server:Started server v\\S+ listening on localhost:(\\d+)\\n";

@@ -6,11 +6,13 @@ import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contract tests for the layout dynalock, including records, over the wire of an emulated DynamoDB, in real time. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class EmulatorDynalockContractE2eTest extends LockClientContract {
     private static String table = "";
 

@@ -5,8 +5,10 @@ import io.claviger.local.SystemTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.testkit.LockClientContract;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 
 /** The contract tests for the layout lynk, over the wire of an emulated DynamoDB. {@code LynkContractTest} has the tests of time. */
+@Tag("full")
 class EmulatorLynkContractTest extends LockClientContract {
     private static String table = "";
 
