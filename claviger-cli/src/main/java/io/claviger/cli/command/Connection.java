@@ -134,13 +134,13 @@ public record Connection(
      * heartbeat and for the grace.
      */
     Optional<Duration> defaultSessionTtl() {
-        return grace.map(time -> TTL_WITHOUT_GRACE.plus(time.multipliedBy(2)))
+        return grace.map(time -> TTL_WITHOUT_GRACE.plus(time).plus(time))
                 .map(ttl -> ttl.compareTo(SHORTEST_TTL) < 0 ? SHORTEST_TTL : ttl);
     }
 
     /** Returns whether a session of this length leaves a command the time to end. Zero stands for no limit. */
     public static boolean isEnoughSession(Duration ttl, Duration grace) {
-        return ttl.isZero() || ttl.compareTo(grace.multipliedBy(2)) >= 0;
+        return ttl.isZero() || ttl.compareTo(grace.plus(grace)) >= 0;
     }
 
     /** Returns whether a lease of this length leaves a command time to run before it must be told to stop. */

@@ -2,7 +2,6 @@ package io.claviger.cli.process;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -47,9 +46,7 @@ final class Proc {
     static Duration uptime() {
         try {
             String text = Files.readString(ROOT.resolve("uptime"), StandardCharsets.ISO_8859_1);
-            return Duration.ofMillis(new BigDecimal(text.substring(0, text.indexOf(' ')))
-                    .movePointRight(3)
-                    .longValue());
+            return Duration.ofMillis(Math.round(1000 * Double.parseDouble(text.substring(0, text.indexOf(' ')))));
         } catch (IOException e) {
             throw new UncheckedIOException(e); // The launcher starts a supervisor only if it can read the file.
         }

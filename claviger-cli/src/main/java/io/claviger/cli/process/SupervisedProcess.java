@@ -1,6 +1,5 @@
 package io.claviger.cli.process;
 
-import java.math.BigDecimal;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -92,7 +91,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
     }
 
     private static String seconds(Duration time) {
-        return BigDecimal.valueOf(time.toMillis(), 3).toPlainString();
+        return time.toMillis() + "e-3"; // Perl reads an exponent.
     }
 
     private void awaitAnswer(Optional<Duration> timeLeft) throws CannotRunException, InterruptedException {

@@ -54,7 +54,7 @@ final class ValidityWatch {
     ValidityWatch(MultiLease leases, Duration grace) {
         this.leases = leases;
         this.grace = grace;
-        Duration part = grace.dividedBy(KILL_LEAD_PART);
+        Duration part = part(grace, KILL_LEAD_PART);
         this.killLead = part.compareTo(KILL_LEAD) < 0 ? part : KILL_LEAD;
         look();
     }
@@ -119,7 +119,7 @@ final class ValidityWatch {
      */
     Optional<Duration> untilEnd() {
         Duration time = untilKill();
-        return time.equals(UNLIMITED) ? Optional.empty() : Optional.of(time.plus(killLead.dividedBy(2)));
+        return time.equals(UNLIMITED) ? Optional.empty() : Optional.of(time.plus(part(killLead, 2)));
     }
 
     /**
@@ -172,7 +172,12 @@ final class ValidityWatch {
      * The client itself renews after a third of the validity. With a long grace, that is too late for the command.
      */
     private Duration renewAt() {
-        return longest.minus(grace).dividedBy(RENEW_PART);
+        return part(longest.minus(grace), RENEW_PART);
+    }
+
+    /** Divides without {@link java.math.BigDecimal}, which Java 25 is slow to initialize. */
+    private static Duration part(Duration time, int parts) {
+        return Duration.ofNanos(TimeUnit.NANOSECONDS.convert(time) / parts);
     }
 
     private void renewEarly() {
