@@ -112,6 +112,7 @@ final class ClavigerCommand extends GroupCommand {
         String name = args.isEmpty() ? "" : ArgumentRules.commandFirst(args).get(0);
         for (Map.Entry<String, Class<?>> command : COMMANDS) {
             if (command.getKey().equals(name) && !NEED_ALL.contains(name)) {
+                Declarations.readAhead(command.getValue());
                 return List.of(command);
             }
         }

@@ -44,6 +44,23 @@ public final class Declarations {
     }
 
     /**
+     * Reads the annotations of a command's fields in another thread, while the caller loads picocli. Java generates their
+     * classes only once.
+     */
+    public static void readAhead(Class<?> type) {
+        Thread reader = new Thread(
+                () -> {
+                    for (Field field : type.getDeclaredFields()) {
+                        var unused = field.getAnnotations();
+                    }
+                    var unused = type.getAnnotations();
+                },
+                "read-ahead");
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    /**
      * Returns the model of the options and arguments of an object. A field of the type {@link CommandSpec} receives this
      * model.
      */
