@@ -107,7 +107,7 @@ class LauncherE2eTest {
     @Test
     @Tag("full") // starts a dozen programs
     void theFirstStartAfterAMove_makesTheArchiveAnew() throws Exception {
-        Path home = copy("moved");
+        Path home = copy("moved here");
         // At a low priority, the programs would get no CPU time beside the other tests.
         Path nice = Files.createDirectory(home.resolveSibling("tools")).resolve("nice");
         Files.writeString(nice, "#!/bin/sh\n: >\"$0.used\"\nexec \"$@\"\n");
@@ -131,13 +131,13 @@ class LauncherE2eTest {
     @CsvSource({
         "ls, lock1, client.jsa",
         "serve, lock1, claviger.jsa",
-        "table, lock1, claviger.jsa",
+        "table, lock1, client.jsa",
         "--url serve ls, lock1, client.jsa",
         "show serve, lock1, client.jsa",
-        "ls --url=dynamodb:locks, lock1, claviger.jsa",
-        "ls, dynamodb:locks, claviger.jsa"
+        "ls --url=dynamodb:locks, lock1, client.jsa",
+        "ls, dynamodb:locks, client.jsa"
     })
-    void onlyClientsOfAServer_getTheSmallArchive(String command, String urlInFile, String archive) throws Exception {
+    void serversAndClients_getTheirOwnArchives(String command, String urlInFile, String archive) throws Exception {
         Path configuration = Files.createDirectories(folder.resolve(".config/claviger"));
         Files.writeString(configuration.resolve("client.yaml"), "url: " + urlInFile + "\n");
         Map<String, String> environment =
@@ -183,6 +183,14 @@ class LauncherE2eTest {
     @CsvSource({"JAVA_TOOL_OPTIONS, -XX:+UseSerialGC, ls", "CLAVIGER_JAVA_OPTS, -XX:+UseSerialGC, serve"})
     void theUsersCollectorReplacesOurs(String variable, String option, String command) throws Exception {
         Program.Result result = run(HOME, Map.of(variable, option), "claviger", command, "--help")
+                .await();
+        assertThat(result.status()).as(result.err()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-Xmx24m, ls", "-XX:MinHeapFreeRatio=60, serve"})
+    void theUsersHeapSizesReplaceOurs(String option, String command) throws Exception {
+        Program.Result result = run(HOME, Map.of("CLAVIGER_JAVA_OPTS", option), "claviger", command, "--help")
                 .await();
         assertThat(result.status()).as(result.err()).isZero();
     }

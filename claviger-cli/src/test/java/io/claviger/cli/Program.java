@@ -53,7 +53,9 @@ final class Program implements AutoCloseable {
 
     /** Returns the command line that starts {@link Main} under a program name. */
     static List<String> command(String name, String... args) {
-        List<String> command = ToolProcess.command(Main.class, args);
+        boolean isServer = name.endsWith("server") || List.of(args).contains("serve");
+        List<String> command =
+                isServer ? ToolProcess.serverCommand(Main.class, args) : ToolProcess.command(Main.class, args);
         command.add(1, "-D" + Version.NAME_PROPERTY + "=" + name);
         return command;
     }

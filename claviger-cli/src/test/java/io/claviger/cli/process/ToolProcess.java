@@ -29,12 +29,21 @@ public final class ToolProcess implements AutoCloseable {
 
     /** Returns the command line that starts a tool in a separate JVM. */
     public static List<String> command(Class<?> tool, String... args) {
+        return command("client.jsa", tool, args);
+    }
+
+    /** Returns the command line that starts a server in a separate JVM. */
+    public static List<String> serverCommand(Class<?> server, String... args) {
+        return command("claviger.jsa", server, args);
+    }
+
+    private static List<String> command(String archive, Class<?> tool, String... args) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:CompileThresholdScaling=10",
                 "-XX:+UseSerialGC"));
-        command.addAll(classOptions());
+        command.addAll(classOptions(archive));
         command.add(tool.getName());
         command.addAll(List.of(args));
         return command;
@@ -44,7 +53,7 @@ public final class ToolProcess implements AutoCloseable {
      * Returns the options that tell a JVM where the classes are. Maven runs these tests on the distribution, whose class
      * archive halves the time of a start. Without a distribution, the process uses the class path of this JVM.
      */
-    private static List<String> classOptions() {
+    private static List<String> classOptions(String archive) {
         String distribution = System.getProperty("claviger.distribution");
         if (distribution == null) {
             return List.of("-cp", System.getProperty("java.class.path"));
@@ -53,7 +62,7 @@ public final class ToolProcess implements AutoCloseable {
         Path jar = lib.resolve("claviger-cli-" + Version.current() + ".jar");
         Path tests = Path.of(System.getProperty("claviger.root"), "claviger-cli", "target", "test-classes");
         return List.of(
-                "-XX:SharedArchiveFile=" + lib.resolve("claviger.jsa"),
+                "-XX:SharedArchiveFile=" + lib.resolve(archive),
                 "-Xlog:cds*=off",
                 "-cp",
                 jar + File.pathSeparator + tests);
