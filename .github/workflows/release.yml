@@ -27,7 +27,8 @@ jobs:
       - name: Rehearse the release, and build and test the packages
         run: |
           echo "JAVA_HOME=$JAVA_HOME_17_X64" >>"$GITHUB_ENV"
-          export JAVA_HOME=$JAVA_HOME_17_X64
+          echo "JAVA25_HOME=$JAVA_HOME_25_X64" >>"$GITHUB_ENV"
+          export JAVA_HOME=$JAVA_HOME_17_X64 JAVA25_HOME=$JAVA_HOME_25_X64
           .ci/release
 
       - name: The same bytes when built again
