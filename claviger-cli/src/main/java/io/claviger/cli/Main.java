@@ -5,6 +5,7 @@ import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.Lynk;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.output.Version;
+import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.NetworkSettings;
 import io.claviger.cli.process.Supervisor;
 import io.claviger.cli.tcpnetlock.TcpnetlockServer;
@@ -33,9 +34,9 @@ public final class Main {
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
             case "lynk" -> {
                 QuietLogs.installForTables();
-                System.exit(Lynk.run(args));
+                Exit.with(Lynk.run(args));
             }
-            default -> System.exit(ClavigerCommand.run(args));
+            default -> Exit.with(ClavigerCommand.run(args));
         }
     }
 }

@@ -4,6 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.ServerAddress;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.cli.process.Exit;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Grants;
@@ -85,7 +86,7 @@ public final class LdlmLock {
         int status = run(args, System.getenv(), out, err);
         out.flush();
         err.flush();
-        System.exit(status);
+        Exit.with(status);
     }
 
     /** Runs the program and returns its exit status. */

@@ -58,6 +58,7 @@ public final class Supervisor {
     private final FileChannel in;
     private final OutputStream out;
     private final OutputStream watchdog;
+    private final Thread reader = new Thread(this::read, "supervisor");
 
     /** Until a tool handles signals, they end the JVM as they would without a supervisor. */
     private volatile Consumer<Signals.Kind> signals =
@@ -86,11 +87,9 @@ public final class Supervisor {
                     new FileInputStream(DESCRIPTORS + descriptors[0]).getChannel(),
                     new FileOutputStream(DESCRIPTORS + descriptors[1]),
                     new FileOutputStream(DESCRIPTORS + descriptors[2]));
-            Thread reader = new Thread(supervisor::read, "supervisor");
-            reader.setDaemon(true);
-            reader.start();
-            // A JVM delays its exit by 300 ms while a thread is in a system call.
-            Runtime.getRuntime().addShutdownHook(new Thread(reader::interrupt));
+            supervisor.reader.setDaemon(true);
+            supervisor.reader.start();
+            Runtime.getRuntime().addShutdownHook(new Thread(supervisor::stopReading));
             current = supervisor;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot connect to the supervisor", e);
@@ -99,6 +98,11 @@ public final class Supervisor {
 
     static Optional<Supervisor> current() {
         return Optional.ofNullable(current);
+    }
+
+    /** Call it before the JVM ends, which it delays by 300 ms while a thread is in a system call. */
+    void stopReading() {
+        reader.interrupt();
     }
 
     /** Returns the arguments of this program. */

@@ -1,5 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
+import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.Signals;
 import java.io.PrintStream;
 import java.util.Map;
@@ -54,6 +55,6 @@ interface Tool {
             System.err.println("ERROR: " + name + " failed: " + e);
             status = failureStatus;
         }
-        System.exit(status);
+        Exit.with(status);
     }
 }
