@@ -29,6 +29,9 @@ public final class ServerProcess {
     /** The exit status of a server that did not stop in time. */
     private static final int FORCED = 1;
 
+    /** The collection of a larger heap would keep clients waiting. */
+    private static final long SMALL_HEAP_BYTES = 64 << 20;
+
     private final Runnable atSignal;
     private final Runnable afterSignal;
     private final CompletableFuture<Optional<ClavigerServer>> startup = new CompletableFuture<>();
@@ -66,10 +69,19 @@ public final class ServerProcess {
         try {
             ClavigerServer server = process.start(config);
             started.accept(server);
+            shrinkHeap();
             server.terminated().toCompletableFuture().join();
             server.close();
         } finally {
             process.orderly = true;
+        }
+    }
+
+    /** Gives the garbage of the start back to the system. An idle server would never collect it. */
+    private static void shrinkHeap() {
+        Runtime java = Runtime.getRuntime();
+        if (java.totalMemory() - java.freeMemory() < SMALL_HEAP_BYTES) {
+            java.gc();
         }
     }
 
