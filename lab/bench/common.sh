@@ -104,7 +104,7 @@ wait_for_line() {
 facts() {
   echo "machine: $(nproc) cores, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -1)," \
     "$(awk '/MemTotal/ {printf "%.0f GiB", $2 / 1048576}' /proc/meminfo), Linux $(uname -r)"
-  echo "java: $($JAVA -version 2>&1 | sed -n 2p)"
+  echo "java: $("$JAVA" -version 2>&1 | sed -n 2p)"
   echo "commit: $(git describe --always --dirty 2>/dev/null || echo unknown), load average $(cut -d' ' -f1-3 /proc/loadavg)"
 }
 

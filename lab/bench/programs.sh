@@ -18,13 +18,14 @@ unpack_package() (
   mv -T root "$2" || [ -d "$2" ]
 )
 
-# Puts the programs of a peer on the PATH, or fails: find_peer redis|postgres|etcd
+# Puts the programs of a peer on the PATH, or fails: find_peer redis|postgres|etcd|etcdctl
 find_peer() {
   local program package root folder
   case $1 in
     redis) program=redis-server package=redis-server ;;
     postgres) program=initdb package=postgresql ;;
     etcd) program=etcd package=etcd-server ;;
+    etcdctl) program=etcdctl package=etcd-client ;;
   esac
   PATH=$PATH:$(compgen -G '/usr/lib/postgresql/*/bin' | sort -V | tail -1 | grep . || echo /usr/bin)
   ! command -v "$program" >/dev/null || return 0
