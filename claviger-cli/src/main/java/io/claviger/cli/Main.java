@@ -27,8 +27,14 @@ public final class Main {
         Supervisor.connect(args);
         NetworkSettings.apply();
         switch (System.getProperty(Version.NAME_PROPERTY, "claviger")) {
-            case "tcpnetlock_do" -> TnlDo.main(args);
-            case "tcpnetlock_client" -> TnlClient.main(args);
+            case "tcpnetlock_do" -> {
+                useServicesOfTheJdkOnly();
+                TnlDo.main(args);
+            }
+            case "tcpnetlock_client" -> {
+                useServicesOfTheJdkOnly();
+                TnlClient.main(args);
+            }
             case "ldlm-lock" -> LdlmLock.main(args);
             case "ldlm-server" -> System.exit(LdlmServer.run(args, System.getenv()));
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
@@ -38,5 +44,10 @@ public final class Main {
             }
             default -> Exit.with(ClavigerCommand.run(args));
         }
+    }
+
+    /** Since Java 18, the first lookup of a host name would open every jar in search of a resolver. */
+    private static void useServicesOfTheJdkOnly() {
+        Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
     }
 }
