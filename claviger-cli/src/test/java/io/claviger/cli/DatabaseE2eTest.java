@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.command.ClientOpener;
@@ -120,6 +121,14 @@ class DatabaseE2eTest {
         run(0, url, "unlock --all nightly");
         assertThat(hold.status()).isEqualTo(122);
         assertThat(run(0, url, "why nightly")).isEqualTo("nightly is free\n");
+    }
+
+    @Test
+    void anAdministratorCanUnlockInSqlAsTheFirstCallAfterARestart() throws Exception {
+        install("restarted", "--grant-admin", "app");
+        sql("UPDATE restarted.setting SET started = '2001-01-01'");
+        assertThatCode(() -> sql("SET ROLE app; SELECT restarted.unlock('nightly')"))
+                .doesNotThrowAnyException();
     }
 
     @Test

@@ -71,7 +71,7 @@ final class AdminCalls {
             throw new Failures.Known(
                     ConnectFailure.RIGHTS,
                     "this role may not unlock. Connect as the owner of the schema, or let the owner run this with the name of the role: GRANT ALL ON ALL"
-                            + " TABLES IN SCHEMA " + schema + " TO ROLE; GRANT USAGE ON ALL SEQUENCES IN SCHEMA "
+                            + " TABLES IN SCHEMA " + schema + " TO ROLE; GRANT ALL ON ALL SEQUENCES IN SCHEMA "
                             + schema
                             + " TO ROLE");
         }

@@ -89,7 +89,7 @@ class BadSetupTest {
                     ConnectFailure.RIGHTS,
                     "GRANT ALL ON ALL TABLES");
             server.sql(
-                    "GRANT ALL ON ALL TABLES IN SCHEMA rights TO app; GRANT USAGE ON ALL SEQUENCES IN SCHEMA rights TO app");
+                    "GRANT ALL ON ALL TABLES IN SCHEMA rights TO app; GRANT ALL ON ALL SEQUENCES IN SCHEMA rights TO app");
             assertThat(admin.unlock("a", Grants.all(), Urgency.NOW)).isEqualTo(1);
         }
     }

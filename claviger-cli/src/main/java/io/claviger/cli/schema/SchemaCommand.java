@@ -34,7 +34,7 @@ public final class SchemaCommand extends CliCommand {
     private static final int MAX_ROLE_BYTES = 63;
 
     private static final List<String> TO_USE = List.of("USAGE ON", "EXECUTE ON ALL FUNCTIONS IN");
-    private static final List<String> TO_UNLOCK = List.of("ALL ON ALL TABLES IN", "USAGE ON ALL SEQUENCES IN");
+    private static final List<String> TO_UNLOCK = List.of("ALL ON ALL TABLES IN", "ALL ON ALL SEQUENCES IN");
 
     @Option(name = "--schema", label = "NAME", description = "another name than claviger. Add ?schema=NAME to the URL")
     private String schema = PostgresSchema.DEFAULT_NAME;
@@ -42,7 +42,10 @@ public final class SchemaCommand extends CliCommand {
     @Option(name = "--grant", label = "ROLE,...", description = "let these roles use locks and records")
     private Optional<String> users = Optional.empty();
 
-    @Option(name = "--grant-admin", label = "ROLE,...", description = "also let these roles run claviger unlock")
+    @Option(
+            name = "--grant-admin",
+            label = "ROLE,...",
+            description = "give these roles all rights on the tables, for claviger unlock")
     private Optional<String> administrators = Optional.empty();
 
     SchemaCommand(CliContext context) {
