@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
 
 /** The endpoints of records. The key is a parameter, because proxies change the slashes and dots of a path. */
 final class RecordApi {
@@ -28,6 +30,13 @@ final class RecordApi {
     private static final String IF_NONE_MATCH = "If-None-Match";
     private static final String FENCE = "Claviger-Fence";
     private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
+
+    private static final List<String> WRITE_HEADERS = List.of(IF_MATCH, IF_NONE_MATCH, FENCE, IDEMPOTENCY_KEY);
+
+    /** The headers with which a client means to restrict or change a write, also in wrong spellings. */
+    private static final Pattern MEANT_FOR_WRITE =
+            Pattern.compile("(?i)(x[-_])?(claviger.*|if[-_]?(none[-_]?)?match|if-unmodified-since|etag|idempotency.*)"
+                    + "|content-(range|encoding)");
 
     private static final String NUMBER = "[1-9][0-9]{0,15}";
 
@@ -80,6 +89,7 @@ final class RecordApi {
 
     private CompletableFuture<Outcome> delete(Context context, Requester from, byte[] body) {
         String key = key(Fields.ofQuery(context.queryString(), List.of("key")));
+        Fields.ofJson(body, List.of());
         if (header(context, IF_NONE_MATCH).isPresent()) {
             throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
         }
@@ -87,6 +97,7 @@ final class RecordApi {
     }
 
     private CompletableFuture<Outcome> write(Context context, Requester from, RecordWrite write) {
+        RequestFilter.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
         Optional<String> key = header(context, IDEMPOTENCY_KEY);
         if (key.isEmpty()) {
             return records.write(from, write);
@@ -96,6 +107,21 @@ final class RecordApi {
                     IDEMPOTENCY_KEY, "Idempotency-Key must have 1 to 255 printable ASCII characters, such as a UUID");
         }
         return records.writeOnce(from, write, key.get());
+    }
+
+    /** HTTP ignores unknown headers. But a write with a misspelt guard or condition would take effect without it. */
+    private static void refuseIfIgnored(HttpField header) {
+        boolean changesNothing = header.getHeader() == HttpHeader.CONTENT_ENCODING
+                && header.getValue().equalsIgnoreCase("identity");
+        if (!changesNothing
+                && MEANT_FOR_WRITE.matcher(header.getName()).matches()
+                && WRITE_HEADERS.stream().noneMatch(header::is)) {
+            throw Problem.UNKNOWN_FIELD.in(
+                    header.getName(),
+                    "a write does not support the header " + header.getName() + ". It takes "
+                            + String.join(", ", WRITE_HEADERS) + ", the parameter ttl, and the whole value as it is."
+                            + " Nothing was changed");
+        }
     }
 
     private static String key(Fields query) {

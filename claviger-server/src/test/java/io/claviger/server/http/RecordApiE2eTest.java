@@ -12,6 +12,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the records of the HTTP API on a real server. Each test has its own keys. */
 class RecordApiE2eTest {
@@ -92,6 +94,48 @@ class RecordApiE2eTest {
             api.put("record?key=v", value, "Content-Type", "application/x-www-form-urlencoded");
             assertThat(api.get("record?key=v").http().body()).isEqualTo(value);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Claviger-Fense, a=1",
+        "Claviger_Fence, a=1",
+        "X-Claviger-Fence, a=1",
+        "claviger-token, 1",
+        "Claviger-TTL, 5",
+        "If_Match, 1",
+        "IfNoneMatch, *",
+        "ETag, 1",
+        "If-Unmodified-Since, 'Sat, 29 Oct 1994 19:43:31 GMT'",
+        "Idempotency_Key, k",
+        "X-Idempotency-Key, k",
+        "Content-Range, bytes 0-0/5",
+        "Content-Encoding, gzip"
+    })
+    void aWriteIsRefusedIfItWouldIgnoreAHeader(String header, String value) {
+        String record = "record?key=" + header;
+        api.put(record, "old");
+        assertThat(api.put(record, "new", header, value).summary())
+                .isEqualToIgnoringCase("400 unknown_field " + header);
+        assertThat(api.delete(record, header, value).summary()).isEqualToIgnoringCase("400 unknown_field " + header);
+        assertThat(api.get(record).summary()).isEqualTo("200 old");
+    }
+
+    @Test
+    void aWriteTakesItsHeadersInLowerCase_andThoseOfProxies() {
+        String record = "record?key=lower";
+        assertThat(api.put(record, "1", "if-none-match", "*", "Content-Encoding", "identity", "X-Request-Id", "7")
+                        .status())
+                .isEqualTo(204);
+    }
+
+    @Test
+    void aDeletionIsRefusedIfItWouldIgnoreItsBody() {
+        String record = "record?key=body";
+        api.put(record, "old");
+        assertThat(api.call("DELETE", record, "{\"if_version\":1}").summary())
+                .isEqualTo("400 unknown_field if_version");
+        assertThat(api.call("DELETE", record, "{}").status()).isEqualTo(204);
     }
 
     @Test
