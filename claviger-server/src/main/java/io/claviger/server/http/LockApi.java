@@ -21,6 +21,7 @@ final class LockApi {
 
     private static final String RENEW = "/renew";
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]{16,128}");
+    private static final Pattern PUNCTUATION = Pattern.compile("[^A-Za-z0-9]");
     private static final List<String> FIELDS = List.of(
             "name", "ttl_seconds", "wait_seconds", "capacity", "permits", "mode", "at_least_seconds", "label", "actor");
 
@@ -67,7 +68,25 @@ final class LockApi {
         String id = id(context);
         Fields.ofQuery(context.queryString(), List.of());
         Fields fields = json(context, body, FIELDS);
-        return requests.put(from, id, terms(fields), wait(context, fields, "wait_seconds"));
+        Terms terms = terms(fields);
+        if (isMadeOf(id, terms.name())) {
+            throw Problem.INVALID_ID.in(
+                    "id",
+                    "the id in the path is the name of the lock, so all jobs that use it would hold the lock together."
+                            + " Use a new UUID for each request");
+        }
+        return requests.put(from, id, terms, wait(context, fields, "wait_seconds"));
+    }
+
+    /** Returns whether an id is a name, perhaps in another case or with other punctuation. */
+    private static boolean isMadeOf(String id, String name) {
+        if (id.length() != name.length()) {
+            return false;
+        }
+        return PUNCTUATION
+                .matcher(id)
+                .replaceAll("-")
+                .equalsIgnoreCase(PUNCTUATION.matcher(name).replaceAll("-"));
     }
 
     private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {

@@ -257,6 +257,19 @@ class LockApiE2eTest {
     }
 
     @Test
+    void theNameOfTheLockIsNoId_becauseEveryJobWouldGetTheSameGrant() {
+        for (String name : new String[] {"deploy-production", "deploy/production", "Deploy production"}) {
+            assertThat(api.put("requests/deploy-production", "{'name':'" + name + "'}")
+                            .summary())
+                    .isEqualTo("400 invalid_id id");
+            assertThat(server.lock(name)).isEmpty();
+        }
+        assertThat(api.put("requests/deploy-staging-5f1c9a07", "{'name':'deploy-staging'}")
+                        .status())
+                .isEqualTo(200);
+    }
+
+    @Test
     void otherBadCallsGetAStableCode() {
         String body = "{'name':'x'}";
         assertThat(Stream.of(
