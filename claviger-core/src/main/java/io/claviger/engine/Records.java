@@ -1,7 +1,6 @@
 package io.claviger.engine;
 
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +17,7 @@ final class Records {
     private long bytes;
 
     /** The memory of the records under each prefix that {@link #bytesUnder} was asked for. Not a part of the state. */
-    private final Map<String, Long> bytesByPrefix = new HashMap<>();
+    private final Map<String, Long> bytesByPrefix = new TreeMap<>();
 
     private final Set<Integer> prefixLengths = new TreeSet<>();
 
