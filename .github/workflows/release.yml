@@ -22,7 +22,7 @@ jobs:
       - name: The tag is the version, and the owner has filled the placeholders
         run: |
           [ "v$(sed -n 's|.*<version>\(.*\)</version>.*|\1|p' pom.xml | head -n 1)" = "$GITHUB_REF_NAME" ]
-          ! grep -n OWNER SECURITY.md claviger-bom/pom.xml
+          ! grep -nE 'OWNER|REPOSITORY_URL' SECURITY.md claviger-bom/pom.xml clients/python/README.md
 
       - name: Rehearse the release, and build and test the packages
         run: |

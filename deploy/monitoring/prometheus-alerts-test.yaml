@@ -22,7 +22,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: lock-1, resource: share}
             exp_annotations:
-              summary: One host has used up its share of the memory of lock-1
+              summary: One host or identity has used up its share of the memory of lock-1
               description: Its new requests are refused. Other hosts are served. `claviger sessions` shows who holds the most.
       - {alertname: ClavigerFull, eval_time: 1m}
       - alertname: ClavigerFull

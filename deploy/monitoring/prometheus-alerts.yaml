@@ -30,7 +30,7 @@ groups:
         expr: claviger_full{resource="share"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "One host has used up its share of the memory of {{ $labels.instance }}"
+          summary: "One host or identity has used up its share of the memory of {{ $labels.instance }}"
           description: Its new requests are refused. Other hosts are served. `claviger sessions` shows who holds the most.
 
       - alert: ClavigerDiskSlow

@@ -13,7 +13,7 @@ public enum Shortage {
     /** The part of the memory that records may use. */
     RECORDS("The server's memory for records is full: new records are refused. Delete some."),
     /** The share of the memory that one address may use. Other addresses are served. */
-    SHARE("One host has used up its share of the server's memory: its new locks and sessions are refused."
+    SHARE("One host or identity has used up its share of the server's memory: its new locks and sessions are refused."
             + " Find it with `claviger sessions`, or raise the heap with -Xmx.");
 
     private final String message;

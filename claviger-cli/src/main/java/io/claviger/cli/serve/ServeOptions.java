@@ -60,7 +60,7 @@ final class ServeOptions {
                 label = "3145",
                 defaultValue = "3145",
                 converter = Port.class,
-                description = "the port of the console, and of LDLM over HTTP")
+                description = "the port of the HTTP API, the console and LDLM over HTTP")
         int http;
 
         @Option(
