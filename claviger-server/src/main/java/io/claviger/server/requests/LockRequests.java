@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * and one of them can wait, without a thread. {@link RequestSteps} has their commands.
  *
  * <p><b>A call that has waited never returns the grant</b>, because the server cannot tell whether its client is still
- * there. It says that the lock is ready, and the next call collects it. A grant that is not collected ends after 10 s.
+ * there. It says that the lock is ready, and the next call collects it. A grant that is not collected ends after 10 s,
+ * and this class then ends its minimum time. That needs a call of the waiter since the last restart.
  *
  * <p>A call without an answer of the engine ends nothing, since its client can repeat it. Thread-safe; the results never
  * fail.
@@ -52,7 +53,7 @@ public final class LockRequests {
     /** Makes or repeats a request, and waits while it is queued. */
     public CompletableFuture<Outcome> put(Requester from, String id, Terms terms, Wait wait) {
         RequestKeys keys = RequestKeys.of(from.owner(), id);
-        return call(from, keys, steps -> steps.put(terms, wait.nanos() > 0), Outcome.Queued.class, wait);
+        return call(from, keys, new Put(terms, wait.nanos() > 0), Outcome.Queued.class, wait);
     }
 
     /** Returns the state of a request. If it is held, waits for its loss first. */
@@ -102,6 +103,13 @@ public final class LockRequests {
     /** Does the work of a call. */
     private interface Step extends Function<RequestSteps, CompletionStage<Outcome>> {}
 
+    private record Put(Terms terms, boolean mayWait) implements Step {
+        @Override
+        public CompletionStage<Outcome> apply(RequestSteps steps) {
+            return steps.put(terms, mayWait);
+        }
+    }
+
     /**
      * A call of a client.
      *
@@ -122,7 +130,7 @@ public final class LockRequests {
      */
     private record Waiting(Outcome found, CompletableFuture<Outcome> result, Future<?> timer) {}
 
-    /** The calls of one request. It exists while it has any. */
+    /** The calls of one request. It exists while it has any, or is a waiter with a minimum time. */
     private final class Request {
         private final RequestKeys keys;
         private final ArrayDeque<Call> calls = new ArrayDeque<>(1);
@@ -132,6 +140,9 @@ public final class LockRequests {
 
         /** The newest notice since the running call has read the state. */
         private Event.@Nullable Notice missed;
+
+        /** The client of a waiter with a minimum time, which stays watched between its calls. Otherwise null. */
+        private @Nullable Requester withMinimum;
 
         Request(RequestKeys keys) {
             this.keys = keys;
@@ -174,6 +185,7 @@ public final class LockRequests {
             if (outcome == Plain.DONE) {
                 endWait(found -> Plain.RELEASED);
             }
+            noteMinimum(call, outcome);
             boolean waits = call.limit().nanos() > 0
                     && call.waitsAfter().isInstance(outcome)
                     && !call.answered().isDone();
@@ -184,6 +196,33 @@ public final class LockRequests {
             } else {
                 // In a task of its own, so that many calls do not nest.
                 loop.executor().execute(this::runNext);
+            }
+        }
+
+        private void noteMinimum(Call call, Outcome outcome) {
+            if (call.step() instanceof Put put && outcome != Plain.OTHER_TERMS) {
+                // The session of a waiter expires, so a notice will end the watch.
+                boolean isWatchedWaiter = outcome instanceof Outcome.Queued
+                        && watched == keys.waiting()
+                        && (missed == null || missed instanceof Event.Granted);
+                withMinimum = isWatchedWaiter && put.terms().minimumNanos() > 0
+                        ? call.engine().requester()
+                        : null;
+            } else if (outcome == Plain.DONE || outcome instanceof Outcome.Refused) {
+                withMinimum = null;
+            }
+        }
+
+        /** Keeps a waiter that has gone from blocking the lock for its minimum time (H3). */
+        private void waiterHasEnded() {
+            Requester from = withMinimum;
+            if (from != null && !closed) {
+                withMinimum = null;
+                leaveIfIdle();
+                // In a task of its own, because the engine is still telling its notices.
+                loop.executor().execute(() -> {
+                    var unused = call(from, keys, RequestSteps::endUnusedMinimum);
+                });
             }
         }
 
@@ -221,6 +260,9 @@ public final class LockRequests {
             pass.subscribe(session, notice -> {
                 missed = notice;
                 endWait(found -> after(notice, found));
+                if (!(notice instanceof Event.Granted)) {
+                    waiterHasEnded();
+                }
             });
         }
 
@@ -232,7 +274,11 @@ public final class LockRequests {
         }
 
         private void leaveIfIdle() {
-            if (!isRunning && waiting == null && calls.isEmpty() && active.remove(keys.grant(), this)) {
+            if (!isRunning
+                    && waiting == null
+                    && withMinimum == null
+                    && calls.isEmpty()
+                    && active.remove(keys.grant(), this)) {
                 unwatch();
             }
         }

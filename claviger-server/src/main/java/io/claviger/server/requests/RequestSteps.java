@@ -99,6 +99,13 @@ final class RequestSteps {
                 });
     }
 
+    /** Ends the minimum time of a grant that has expired before its client collected it. No work was done under it. */
+    CompletionStage<Outcome> endUnusedMinimum() {
+        return read(state -> state.stage() == RequestState.Stage.ENDED && !wasCollected(state)
+                ? endMinimumTime(state)
+                : completedStage(describe(state)));
+    }
+
     private boolean wasCollected(RequestState state) {
         return state.claim().view().key().equals(keys.grant());
     }

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RequestFaultsE2eTest {
     private static final String TRY = "{'name':'a','ttl_seconds':3600}";
     private static final String WAIT = "{'name':'a','ttl_seconds':3600,'wait_seconds':0.001}";
+    private static final String WAIT_WITH_MINIMUM = WAIT.replace("}", ",'at_least_seconds':100}");
     private static final Duration MOMENT = Duration.ofMillis(1);
 
     private static ApiClient client(InetSocketAddress address) {
@@ -80,14 +81,44 @@ class RequestFaultsE2eTest {
     }
 
     @Test
-    void H3_aWaiterThatHasGoneBlocksTheLockForItsMinimumTimeAtMost() throws ServerStartException {
+    void H3_aWaiterThatHasGoneStartsNoMinimumTime() throws ServerStartException {
         try (ClockedServer server = new ClockedServer()) {
             ApiClient api = new ApiClient(server.uri());
             String holder = put(api, TRY, "200 held");
-            put(api, WAIT.replace("}", ",'at_least_seconds':100}"), "429 queued");
+            String gone = put(api, WAIT_WITH_MINIMUM, "429 queued");
             api.delete(holder);
-            server.advance(Duration.ofSeconds(100));
-            put(api, TRY, "200 held");
+            assertThat(api.get(gone).summary()).isEqualTo("429 ready");
+            server.advance(Duration.ofSeconds(10));
+            String next = newRequest();
+            takeAfterWait(api, next);
+
+            assertThat(api.put(gone, WAIT_WITH_MINIMUM).summary())
+                    .as("it starts anew")
+                    .isEqualTo("429 queued");
+            server.advance(Duration.ofSeconds(40));
+            api.delete(next);
+            // Now its place ends before its turn does.
+            server.advance(Duration.ofSeconds(5));
+            takeAfterWait(api, newRequest());
+        }
+    }
+
+    private static void takeAfterWait(ApiClient api, String request) {
+        assertThat(api.put(request, WAIT.replace("0.001", "20")).summary()).isIn("200 held", "429 ready");
+        assertThat(api.put(request, WAIT).summary()).isEqualTo("200 held");
+    }
+
+    @Test
+    void S15_aWaiterThatHasCollectedItsGrantKeepsItsMinimumTime() throws ServerStartException {
+        try (ClockedServer server = new ClockedServer()) {
+            ApiClient api = new ApiClient(server.uri());
+            String holder = put(api, TRY, "200 held");
+            String waiter = put(api, WAIT_WITH_MINIMUM, "429 queued");
+            api.delete(holder);
+            assertThat(api.put(waiter, WAIT_WITH_MINIMUM).summary()).isEqualTo("200 held");
+            api.delete(waiter);
+            server.advance(Duration.ofSeconds(99));
+            put(api, TRY, "423 busy");
         }
     }
 
@@ -96,10 +127,9 @@ class RequestFaultsE2eTest {
         try (ClockedServer server = new ClockedServer()) {
             ApiClient api = new ApiClient(server.uri());
             String holder = put(api, TRY, "200 held");
-            String late = put(api, WAIT.replace("}", ",'at_least_seconds':100}"), "429 queued");
+            String late = put(api, WAIT_WITH_MINIMUM, "429 queued");
             api.delete(holder);
             server.advance(Duration.ofSeconds(11));
-            put(api, TRY, "423 busy");
             assertThat(api.delete(late).summary()).isEqualTo("410 lost");
             put(api, TRY, "200 held");
         }
