@@ -81,6 +81,16 @@ def test_the_script_releases_after_a_failure(example, server):
     assert process.returncode == 3 and server.is_free("deploy")
 
 
+@pytest.mark.parametrize("example", ["sh"], indirect=True)
+def test_the_script_repeats_a_call_without_an_answer(example, client, server, proxy):
+    with client.lock("deploy") as earlier, example(proxy.url) as process:
+        until(lambda: server.waiters("deploy"))
+        proxy("cut")
+        earlier.release()
+        _, errors = process.communicate("0\n", LIMIT)
+    assert process.returncode == 0 and server.is_free("deploy"), errors
+
+
 def test_the_one_time_job(server, start):
     outputs = [start(blocks("python")[1], LOCKS=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
     assert outputs == ["migrated here\n", "migrated before\n"]
