@@ -70,7 +70,8 @@ def test_S15_a_minimum_time_outlasts_the_block(client, name):
 
 def test_a_revocation_is_an_event_a_callback_and_an_exception(client, server, name):
     told = queue.Queue()
-    with pytest.raises(claviger.LockLostError, match="revoked"), client.lock(name, ttl=3600, on_lost=told.put) as lease:
+    lock = client.lock(name, ttl=3600, on_lost=told.put)
+    with pytest.raises(claviger.LockLostError, match="has revoked it$"), lock as lease:
         lease.on_lost(lambda _: 1 / 0)
         lease.on_lost(told.put)
         server.revoke(name)
@@ -154,3 +155,17 @@ def test_a_coroutine_awaits_the_loss(client, name):
 
     with pytest.raises(claviger.LockLostError, match="closed"):
         asyncio.run(main())
+
+
+def test_a_description_cannot_be_taken_for_a_held_lock_or_a_turn(client, name):
+    with pytest.raises(TypeError, match="try_acquire"):
+        bool(client.lock(name, timeout=0))
+    for job in client.once(name, "v1"), client.once_per(name, "day"):
+        with pytest.raises(TypeError, match=r"run\(task\)"):
+            bool(job)
+
+
+def test_a_lock_names_the_lease_for_the_methods_of_other_libraries(client, name):
+    for attribute in "release", "unlock", "locked", "token":
+        with pytest.raises(AttributeError, match=r"lease = lock.acquire\(\)"):
+            getattr(client.lock(name), attribute)

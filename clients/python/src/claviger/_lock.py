@@ -6,6 +6,7 @@ import asyncio
 import threading
 from collections.abc import Callable
 from types import TracebackType
+from typing import TYPE_CHECKING, NoReturn
 
 from . import _background
 from ._errors import ClavigerError, LockBusyError, LockLostError
@@ -126,6 +127,21 @@ class Lock:
         block = (own or blocks)[-1]
         self._blocks.remove(block)
         return block[1]
+
+    def __bool__(self) -> NoReturn:
+        # In other libraries, `if client.lock(name):` takes the lock. Here the job would run without it.
+        raise TypeError(
+            f"the lock {self.name!r} is not acquired by client.lock(), and is neither true nor false."
+            " Use 'with client.lock(name):' or 'if lease := client.lock(name).try_acquire():'"
+        )
+
+    if not TYPE_CHECKING:  # Type checkers would accept every attribute.
+
+        def __getattr__(self, attribute: str) -> NoReturn:
+            raise AttributeError(
+                f"a Lock has no attribute {attribute!r}. It only describes the lock: 'lease = lock.acquire()' or"
+                " 'with lock as lease' takes it, and the lease has token, lost and release()"
+            )
 
     def __repr__(self) -> str:
         return f"<Lock {self.name!r}>"

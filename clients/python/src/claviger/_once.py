@@ -10,7 +10,7 @@ import socket
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import TypeVar
+from typing import NoReturn, TypeVar
 
 from . import _arguments, _background, _runs
 from ._errors import AttemptsExhaustedError, ClavigerError, LockLostError
@@ -133,6 +133,10 @@ class Once:
 
     def _turn(self, key: str, lease: Lease) -> _Turn:
         return _Turn(self._records, lease, key, self._retention, self._attempts)
+
+    def __bool__(self) -> NoReturn:
+        # `if client.once(name, key): work()` would do the work on every host.
+        raise TypeError(f"the job {self._lock.name!r} is neither true nor false. Pass its work to run(task)")
 
     def __repr__(self) -> str:
         return f"<Once {self._lock.name!r}, key {self.key!r}>"

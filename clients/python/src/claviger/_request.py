@@ -212,7 +212,7 @@ class Request:
             needed=lambda: grant.validity.remaining() > 0,
         )
         if answer.status == 410:
-            grant.validity.lose(answer.reason)
+            grant.validity.lose(_cause_of_loss(answer))
         elif answer.status == 200 and answer.fields.get("token", grant.token) != grant.token:
             grant.validity.lose("the server has ended it, and has granted it anew")
         return answer
@@ -227,7 +227,7 @@ class Request:
         if answer is None or answer.status not in (204, 410):
             log.warning("the release of the lock %r was not confirmed. It ends with its ttl", self.name)
         elif answer.status == 410 and not answer.repeated:
-            self._grant.validity.lose_after_release(f"it had ended before its release: {answer.reason}")
+            self._grant.validity.lose_after_release(f"it had ended before its release: {_cause_of_loss(answer)}")
 
     def _delete(self, within: float) -> Answer | None:
         call = self._call("DELETE", "?unused=true" if self._is_unused else "")
@@ -236,6 +236,11 @@ class Request:
             return self._transport.send("cannot release", lambda: call, min(within, self._transport.patience()))
         except UnavailableError:
             return None
+
+
+def _cause_of_loss(answer: Answer) -> str:
+    # The server's message asks for a DELETE, which this client sends by itself.
+    return "an administrator has revoked it" if answer.text("code") == "revoked" else answer.reason
 
 
 def _holders(answer: Answer) -> str:
