@@ -162,6 +162,11 @@ public final class Identity {
             throw new IllegalArgumentException("invalid identity " + StrayCharacters.quoted(name)
                     + ". Use 1 to 64 of the characters A-Z a-z 0-9 . _ - and begin with a letter or a digit");
         }
+        // Such an entry would leave all roles to the shared password, although it seems to reduce them.
+        if (name.equalsIgnoreCase(SHARED) && !name.equals(SHARED)) {
+            throw new IllegalArgumentException("invalid identity " + StrayCharacters.quoted(name)
+                    + ". For the shared password, write " + SHARED + ". Otherwise choose another name");
+        }
         return name;
     }
 
