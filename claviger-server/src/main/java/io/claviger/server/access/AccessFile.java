@@ -23,6 +23,7 @@ public final class AccessFile {
     private final Path file;
     private final boolean clientCa;
     private final List<Consumer<AccessRules>> listeners = new CopyOnWriteArrayList<>();
+    private final Removals removals = new Removals();
     private volatile AccessRules rules;
 
     /** The result of the last check. */
@@ -57,6 +58,11 @@ public final class AccessFile {
     /** Returns the current rules: the same object until the file changes. Never blocks. */
     public AccessRules rules() {
         return rules;
+    }
+
+    /** Returns whether a change has removed this password since the file was opened. */
+    public boolean hasRemoved(byte[] password) {
+        return removals.hasPassword(AccessRules.hash(password));
     }
 
     /** Adds a listener, which {@link #look} calls after {@link #rules} has changed. It must not block. */
@@ -99,11 +105,20 @@ public final class AccessFile {
             refuse(found.problem);
             return;
         }
+        AccessRules changed;
         try {
-            rules = AccessRules.parse(file, found.content, clientCa);
+            changed = AccessRules.parse(file, found.content, clientCa);
         } catch (BadSecurityFileException bad) {
             refuse(String.valueOf(bad.getMessage()));
             return;
+        }
+        List<String> removed = removals.note(rules, changed);
+        rules = changed;
+        if (!removed.isEmpty()) {
+            log.warn(
+                    "The access file {} no longer has {}. Their clients lose their connections",
+                    file,
+                    String.join(", ", removed));
         }
         log.info(
                 "Access file {} reloaded (identities: {}, checksum: {})",

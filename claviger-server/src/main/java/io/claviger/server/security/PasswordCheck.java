@@ -122,9 +122,19 @@ public final class PasswordCheck {
         if (caller != null) {
             return new Judgement(Verdict.RIGHT, delayNanos, caller);
         }
-        throttle.failed(from);
+        if (!isRemoved(readings)) {
+            throttle.failed(from);
+        }
         refused.accept(from);
         return new Judgement(Verdict.WRONG, delayNanos, null);
+    }
+
+    /**
+     * Returns whether an attempt is a removed password. Its clients retry until their sessions end, which must not delay the
+     * other identities at their address. Among several readings, another one could be a guess.
+     */
+    private boolean isRemoved(List<byte[]> readings) {
+        return access != null && readings.size() == 1 && access.hasRemoved(readings.get(0));
     }
 
     /** Returns the caller with one of the readings as its password; null if there is none. Does not count the attempt. */

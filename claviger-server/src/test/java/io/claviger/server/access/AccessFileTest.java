@@ -75,6 +75,27 @@ class AccessFileTest {
     }
 
     @Test
+    void aChangeNamesWhoLosesAccess() throws Exception {
+        String password = "a: {passwords: [" + AccessRules.hash("old") + "]}\n";
+        AccessRules before =
+                rules(password + "b: {users: [b]}\nc: {certificates: [c]}\nd: {}\ne: {users: [e]}\nshared: {}");
+        AccessRules after = rules("a: {}\nb: {}\nc: {}\ne: {users: [e, f]}");
+        assertThat(new Removals().note(before, after))
+                .containsExactly("a password of a", "a user of b", "a certificate of c", "the identity d");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Shared", "SHARED"})
+    void aMisspeltSharedEntryIsRefused(String name) {
+        assertThatThrownBy(() -> rules(name + ": {allow: {'*': [read]}}"))
+                .hasMessageContainingAll("line 1", "For the shared password, write shared");
+    }
+
+    private AccessRules rules(String text) throws Exception {
+        return AccessRules.read(Files.writeString(folder.resolve("access.yaml"), text), true);
+    }
+
+    @Test
     void aFileOverOneMebibyteIsRefused() throws Exception {
         Path file = Files.writeString(folder.resolve("access.yaml"), "a: {}\n" + "#".repeat(AccessRules.MAX_BYTES));
         assertThatThrownBy(() -> open(file)).hasMessageContaining("is longer than 1 MiB");

@@ -2,14 +2,20 @@ package io.claviger.server.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the delays after wrong passwords, in virtual time. */
 class ThrottleTest {
@@ -34,6 +40,22 @@ class ThrottleTest {
         long nanos = throttle.attempt(GUESSER);
         throttle.failed(GUESSER);
         return nanos / 1_000_000;
+    }
+
+    @Test
+    void aRemovedPasswordDelaysNoOtherIdentity(@TempDir Path folder) throws Exception {
+        Path file =
+                Files.writeString(folder.resolve("access.yaml"), "a: {passwords: [" + AccessRules.hash(WRONG) + "]}");
+        AccessFile access = AccessFile.open(file, false);
+        PasswordCheck teams = new PasswordCheck(Password.of("right"), access, () -> nowNanos);
+        Files.writeString(file, "{}");
+        access.look();
+        access.look();
+        assertThat(teams.judge(GUESSER, WRONG).verdict()).isEqualTo(PasswordCheck.Verdict.WRONG);
+        assertThat(teams.judge(GUESSER, RIGHT).delayNanos()).isZero();
+
+        teams.judge(GUESSER, List.of(WRONG, "guess".getBytes(StandardCharsets.UTF_8)));
+        assertThat(teams.judge(GUESSER, RIGHT).delayNanos()).isPositive();
     }
 
     @Test
