@@ -16,14 +16,23 @@ final class PasswordOutput {
     /** The file of the redirection; empty for a terminal or a pipe, and if the system does not name it. */
     private final Optional<Path> file;
 
+    /** Whether the output is discarded, which also happens if it was closed. */
+    private final boolean discarded;
+
     PasswordOutput(OutputStream out) {
+        this(out, out instanceof FileOutputStream ? redirection() : Optional.empty());
+    }
+
+    /** @param target where the output goes, if the system names it */
+    PasswordOutput(OutputStream out, Optional<Path> target) {
         this.out = out;
-        this.file = out instanceof FileOutputStream ? redirection() : Optional.empty();
+        this.file = target.filter(Files::isRegularFile);
+        this.discarded = target.equals(Optional.of(Path.of("/dev/null")));
     }
 
     private static Optional<Path> redirection() {
         try {
-            return Optional.of(Path.of("/proc/self/fd/1").toRealPath()).filter(Files::isRegularFile);
+            return Optional.of(Path.of("/proc/self/fd/1").toRealPath());
         } catch (IOException unnamed) {
             return Optional.empty();
         }
@@ -52,8 +61,12 @@ final class PasswordOutput {
         return file.filter(path -> path.toFile().length() == 0);
     }
 
-    /** Returns a warning if other users may read the password. */
+    /** Returns a warning if the password is lost, or if other users may read it. */
     Optional<String> warning() {
+        if (discarded) {
+            return Optional.of(
+                    "the password is lost, because standard output is closed or /dev/null. For another one, add --new-password >FILE");
+        }
         return file.filter(PasswordOutput::isPublic)
                 .map(path -> "other users can read the password. Run: chmod o-r " + path);
     }
