@@ -78,7 +78,11 @@ public final class HistoryCommand extends AdminCommand {
             Table table = new Table(COLUMNS, columns());
             events.forEach(event -> table.add(out(), row(event)));
             if (!table.finish(out())) {
-                complain("nothing has happened yet" + (name.isEmpty() ? "" : " to " + LockWords.quoted(name)));
+                // The server leaves out the events of all names without the role read.
+                complain(
+                        name.isEmpty()
+                                ? "there is no event that this client may read"
+                                : "nothing has happened yet to " + LockWords.quoted(name));
             }
             return 0;
         }
