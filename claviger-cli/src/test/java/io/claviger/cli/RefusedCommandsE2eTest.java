@@ -21,6 +21,7 @@ import io.claviger.ldlm.LdlmRefusedException;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.SocketConfig;
+import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,6 +86,46 @@ class RefusedCommandsE2eTest {
         InJvm command = claviger(identity, line.split(" ", -1));
         assertThat(command.status()).as(line + ": " + command.err()).isZero();
         return command.out();
+    }
+
+    @Test
+    void aJobIsToldOfItsRemovedPasswordAndContinuesWithTheNewOneInItsFile() throws Exception {
+        Path password = Files.writeString(folder.resolve("password"), Identities.password("billing"));
+        Path gate = folder.resolve("gate");
+        String script = "touch \"$0.started\"; until test -e \"$0\"; do sleep 0.05; done";
+        InJvm job = InJvm.start(
+                new ClientOpener(),
+                Map.of("CLAVIGER_URL", url(), "CLAVIGER_PASSWORD_FILE", password.toString()),
+                "run",
+                "--once",
+                "k",
+                "billing/1",
+                "--",
+                "sh",
+                "-c",
+                script,
+                gate.toString());
+        try {
+            until("the job runs", () -> Files.exists(folder.resolve("gate.started")));
+            Path access = folder.resolve("access.yaml");
+            Files.writeString(
+                    access,
+                    Files.readString(access)
+                            .replace(AccessRules.hash(Identities.password("billing")), AccessRules.hash("new")));
+            until("the job is told", () -> job.err().contains("WARNING: the server no longer accepts this client"));
+            Files.writeString(password, "new\n");
+        } finally {
+            Files.createFile(gate);
+        }
+        assertThat(job.status()).as(job.err()).isZero();
+    }
+
+    @Test
+    void anEmptyHistoryDoesNotDenyTheEventsOfOthers() throws Exception {
+        output("billing", "run billing/1 -- true");
+        InJvm history = claviger("billing", "history");
+        assertThat(history.status()).isZero();
+        assertThat(history.err()).contains("no event that this client may read");
     }
 
     @ParameterizedTest

@@ -9,12 +9,11 @@ import java.util.function.Supplier;
 /**
  * The settings of a client that do not depend on its {@link Connector}. The public configuration checks them.
  *
- * @param password empty = none
  * @param label asked whenever a session or an administrator's connection opens
  */
 record ClientSettings(
         List<ServerAddress> servers,
-        String password,
+        Credential credential,
         Duration sessionTtl,
         Duration connectTimeout,
         Supplier<String> label,
@@ -27,6 +26,11 @@ record ClientSettings(
     static final long PING_NANOS = 1_000_000_000L;
 
     private static final long MIN_ATTEMPT_NANOS = 1_000_000_000L;
+
+    /** Returns the password for the next connection; empty = none. */
+    String password() {
+        return credential.password();
+    }
 
     /** Returns the timeout of one attempt to connect: a server's share of the connect timeout, but at least 1 s. */
     long attemptNanos() {

@@ -7,6 +7,7 @@ import io.claviger.client.Connector.Ending;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
@@ -83,6 +84,8 @@ final class Reconnection {
     private final Target target;
     private final TimeSource time;
     private final Executor loop;
+    private final Executor callbacks;
+    private final Credential credential;
     private final long timeoutNanos;
     private final long attemptNanos;
     private final boolean lazy;
@@ -93,6 +96,7 @@ final class Reconnection {
 
     private final LastErrors errors;
     private @Nullable ServerAddress tried;
+    private String triedPassword = "";
     private SendTime begun;
 
     private TimeSource.@Nullable Timer timer;
@@ -118,6 +122,8 @@ final class Reconnection {
         this.errors = new LastErrors(settings.servers());
         this.time = time;
         this.loop = loop;
+        this.callbacks = settings.executor();
+        this.credential = settings.credential();
         this.timeoutNanos = settings.connectTimeout().toNanos();
         this.attemptNanos = settings.attemptNanos();
         this.lazy = settings.lazy();
@@ -148,6 +154,7 @@ final class Reconnection {
             trouble = NO_RESPONSE;
             cancelTimer();
         }
+        credential.accepted();
         opened.complete(null);
     }
 
@@ -165,9 +172,11 @@ final class Reconnection {
     void failed(Ending ending) {
         long delay;
         Ending ofAll;
+        String sent;
         boolean first = !opened.isDone();
         boolean awaited = target.isAwaited();
         synchronized (this) {
+            sent = triedPassword;
             lost = accepted ? SendTime.now(time) : lost;
             ofAll = tried == null ? ending : errors.add(tried, ending);
             trouble = new Ending(false, ofAll.message(), ofAll.reason(), ofAll.full());
@@ -180,6 +189,10 @@ final class Reconnection {
         } else if (first && leftNanos() <= delay) {
             giveUp(ofAll.toTimeout());
         } else {
+            if (ending.refused()) {
+                // A slow disk must not stop the loop, which sends the heartbeats of all clients.
+                Callbacks.run(callbacks, () -> credential.refused(sent, ending.message()));
+            }
             target.failStale(timeoutNanos, ofAll.trouble());
             setTimer(this::attempt, delay);
         }
@@ -228,6 +241,7 @@ final class Reconnection {
             limit = opened.isDone() ? attemptNanos : Math.min(attemptNanos, Math.max(1, leftNanos()));
             server = servers.next();
             tried = server;
+            triedPassword = credential.password();
             accepted = false;
             // The last attempt may be too short for a response. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * The configuration of a client: its servers and how to connect to them. Immutable. {@link #builder()} starts with the defaults. Example:
@@ -49,6 +50,8 @@ public final class RemoteConfig {
     private final List<ServerAddress> servers;
     private final Optional<TlsFiles> tls;
     private final Optional<String> password;
+    private final Optional<Path> passwordFile;
+    private final Consumer<String> refusals;
     private final Duration sessionTtl;
     private final Duration connectTimeout;
     private final Optional<String> label;
@@ -60,6 +63,8 @@ public final class RemoteConfig {
         this.servers = List.copyOf(builder.servers);
         this.tls = builder.tls;
         this.password = builder.password;
+        this.passwordFile = builder.passwordFile;
+        this.refusals = builder.refusals;
         this.sessionTtl = builder.sessionTtl;
         this.connectTimeout = builder.connectTimeout;
         this.label = builder.label;
@@ -124,8 +129,8 @@ public final class RemoteConfig {
     }
 
     ClientSettings settings() {
-        return new ClientSettings(
-                servers, password.orElse(""), sessionTtl, connectTimeout, this::label, executor, lazy);
+        Credential credential = new Credential(password.orElse(""), passwordFile, refusals);
+        return new ClientSettings(servers, credential, sessionTtl, connectTimeout, this::label, executor, lazy);
     }
 
     /**
@@ -189,6 +194,8 @@ public final class RemoteConfig {
         private List<ServerAddress> servers = List.of(new ServerAddress("localhost", ServerAddress.DEFAULT_PORT));
         private Optional<TlsFiles> tls = Optional.empty();
         private Optional<String> password = Optional.empty();
+        private Optional<Path> passwordFile = Optional.empty();
+        private Consumer<String> refusals = reason -> {};
         private Duration sessionTtl = DEFAULT_SESSION_TTL;
         private Duration connectTimeout = DEFAULT_CONNECT_TIMEOUT;
         private Optional<String> label = Optional.empty();
@@ -202,6 +209,8 @@ public final class RemoteConfig {
             this.servers = config.servers;
             this.tls = config.tls;
             this.password = config.password;
+            this.passwordFile = config.passwordFile;
+            this.refusals = config.refusals;
             this.sessionTtl = config.sessionTtl;
             this.connectTimeout = config.connectTimeout;
             this.label = config.label;
@@ -239,6 +248,28 @@ public final class RemoteConfig {
                 throw new IllegalArgumentException("the password is empty");
             }
             this.password = Optional.of(secret);
+            this.passwordFile = Optional.empty();
+            return this;
+        }
+
+        /**
+         * Sets a password that was read from a file. If a server refuses to continue a session, the client reads the file again, unless it
+         * is a pipe. So it keeps its locks while its password is replaced. The option {@code password-file} of a URI does the same.
+         *
+         * @throws IllegalArgumentException if the password is empty
+         */
+        public Builder password(String secret, Path source) {
+            password(secret);
+            this.passwordFile = Optional.of(source);
+            return this;
+        }
+
+        /**
+         * Sets a listener that gets the reason if a server refuses to continue a session, for example because the password was removed. It
+         * runs on the {@link #executor}, once until a server accepts the client again. The client keeps trying while its session is valid.
+         */
+        public Builder onRefusal(Consumer<String> listener) {
+            this.refusals = listener;
             return this;
         }
 

@@ -65,7 +65,7 @@ final class RemoteUri {
 
     private static void apply(AddressOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
-        options.file("password-file").map(PasswordFile::read).ifPresent(builder::password);
+        options.file("password-file").ifPresent(file -> builder.password(PasswordFile.read(file), file));
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Opens the clients for the URLs of servers, databases and DynamoDB tables. */
 public final class ClientOpener implements Connection.Opener {
@@ -31,6 +32,11 @@ public final class ClientOpener implements Connection.Opener {
 
     @Override
     public LockClient open(Connection connection) {
+        return open(connection, reason -> {});
+    }
+
+    @Override
+    public LockClient open(Connection connection, Consumer<String> refusals) {
         String url = connection.url();
         if (url.startsWith(LOCAL)) {
             throw badUrl(connection, "is within this process, where no other program sees the lock");
@@ -52,7 +58,7 @@ public final class ClientOpener implements Connection.Opener {
                         : badUrl(connection, "is not a valid URL: " + e.getMessage());
             }
         }
-        return config(connection).connect();
+        return config(connection).toBuilder().onRefusal(refusals).build().connect();
     }
 
     @Override
@@ -133,7 +139,9 @@ public final class ClientOpener implements Connection.Opener {
         if (options.isTls()) {
             builder.tls(tls(options, config.tls()));
         }
-        options.secret().ifPresent(builder::password);
+        options.secret()
+                .ifPresent(secret -> options.passwordFile.ifPresentOrElse(
+                        file -> builder.password(secret, file), () -> builder.password(secret)));
         try {
             builder.sessionTtl(sessionTtl(connection, config.sessionTtl()));
             options.connectTimeout.ifPresent(builder::connectTimeout);

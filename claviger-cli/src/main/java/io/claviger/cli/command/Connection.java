@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
@@ -57,6 +58,11 @@ public record Connection(
          * @throws io.claviger.ClavigerException if the server cannot be reached, or refuses the client
          */
         LockClient open(Connection connection);
+
+        /** Opens a client that tells {@code refusals} why a server refuses to continue its session. */
+        default LockClient open(Connection connection, Consumer<String> refusals) {
+            return open(connection);
+        }
 
         /**
          * Asks a server or a database for the state of a lock. <b>Blocks</b> until the server answers.

@@ -212,7 +212,7 @@ final class Holder implements AutoCloseable {
         Duration pause = Duration.ZERO;
         while (true) {
             try {
-                return new Opened(context.opener().open(connection), pause);
+                return new Opened(context.opener().open(connection, this::refused), pause);
             } catch (UnavailableException failed) {
                 Duration waited = Duration.ofNanos(System.nanoTime() - start);
                 if (ConnectFailure.of(failed) != ConnectFailure.PAUSED
@@ -330,6 +330,11 @@ final class Holder implements AutoCloseable {
             }
         }
         return held;
+    }
+
+    private void refused(String reason) {
+        say.accept("WARNING: the server no longer accepts this client: " + TerminalText.of(reason)
+                + ". Restore its access, or it loses " + selection.quoted());
     }
 
     private void unconfirmed(String name, String problem) {
