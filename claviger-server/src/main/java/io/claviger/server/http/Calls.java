@@ -2,7 +2,6 @@ package io.claviger.server.http;
 
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Requester;
-import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Network;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -11,7 +10,7 @@ import org.eclipse.jetty.server.Request;
 
 /** Runs the calls of {@link LockApi} and {@link RecordApi}. No thread waits for a body, the engine or a lock. */
 final class Calls {
-    private final Backlog backlog;
+    private final Bodies bodies;
 
     /** Reads a call and passes it to the engine. */
     interface Endpoint {
@@ -19,8 +18,8 @@ final class Calls {
         CompletableFuture<Outcome> call(Context context, Requester from, byte[] body);
     }
 
-    Calls(Backlog backlog) {
-        this.backlog = backlog;
+    Calls(Bodies bodies) {
+        this.bodies = bodies;
     }
 
     /** Returns whether a path belongs to the API for locks and records. */
@@ -42,17 +41,16 @@ final class Calls {
      */
     Handler handler(String field, int maxBytes, Endpoint endpoint) {
         String tooLarge = "the " + field + " is longer than " + maxBytes + " bytes, the most allowed";
-        Bodies bodies = new Bodies(
-                backlog,
+        Bodies.Rules rules = new Bodies.Rules(
                 maxBytes,
                 Problem.TOO_LARGE.in(field, tooLarge).answer(),
                 Problem.MALFORMED_REQUEST.answer("the body is truncated"),
                 Problem.OVERLOADED.answer("too many calls are unfinished. Repeat this one"));
         return context -> {
             Request request = RequestFilter.jetty(context);
-            context.future(() -> bodies.read(request)
+            context.future(() -> bodies.read(request, rules)
                     .thenCompose(body -> endpoint.call(context, requester(context), body))
-                    .thenAcceptAsync(outcome -> send(outcome, context), request.getContext()));
+                    .thenAcceptAsync(outcome -> Outcomes.send(outcome, context), request.getContext()));
         };
     }
 
@@ -60,17 +58,5 @@ final class Calls {
         String network =
                 Network.of(RequestFilter.jetty(context).getConnectionMetaData().getRemoteSocketAddress());
         return new Requester(RequestFilter.caller(context), RequestFilter.ip(context), network);
-    }
-
-    private void send(Outcome outcome, Context context) {
-        Request request = RequestFilter.jetty(context);
-        if (outcome instanceof Outcome.Found found) {
-            Backlog.Part unread = backlog.of(
-                    request.getConnectionMetaData().getRemoteSocketAddress(),
-                    request.getConnectionMetaData().getConnection().getEndPoint()::close);
-            Request.addCompletionListener(request, failure -> unread.set(0));
-            unread.set(found.record().value().length());
-        }
-        Outcomes.send(outcome, context);
     }
 }

@@ -12,6 +12,7 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -63,6 +64,11 @@ final class HttpConnections extends HttpConnectionFactory {
         return (Place) connection.getAttribute(PLACE);
     }
 
+    /** Closes a connection for which the backlog has no room. With any other cause, Javalin logs a stack trace. */
+    static void drop(ConnectionMetaData connection) {
+        connection.getConnection().getEndPoint().close(new EofException("the backlog is full"));
+    }
+
     @Override
     public Connection newConnection(Connector connector, EndPoint endPoint) {
         return configure(new LimitedConnection(getHttpConfiguration(), connector, endPoint), connector, endPoint);
@@ -98,7 +104,7 @@ final class HttpConnections extends HttpConnectionFactory {
             EndPoint client = getEndPoint();
             if (longHeaders == null) {
                 longHeaders = backlog.of(
-                        client.getRemoteSocketAddress(), () -> getExecutor().execute(client::close));
+                        client.getRemoteSocketAddress(), () -> getExecutor().execute(() -> drop(this)));
             }
             longHeaderBytes = bytes;
             longHeaders.set(client.isOpen() ? bytes : 0);

@@ -137,10 +137,12 @@ public final class HttpFront implements Front {
         }
         SessionCookie cookie = new SessionCookie(
                 config.ldlm().restSessionIdle(), config.security().encrypts());
-        new RestApi(sessions, cookie, guard.backlog(), console.isPresent()).register(javalin.routes);
+        new UnreadAnswers(guard.backlog()).register(javalin.routes);
+        Bodies bodies = new Bodies(guard.backlog(), HttpLimits.ENGINE);
+        new RestApi(sessions, cookie, bodies, console.isPresent()).register(javalin.routes);
         console.ifPresent(data -> new AdminApi(data, guard.backlog()).register(javalin.routes));
         if (console.isPresent()) {
-            Calls calls = new Calls(guard.backlog());
+            Calls calls = new Calls(bodies);
             new LockApi(requests, calls).register(javalin.routes);
             new RecordApi(new RecordRequests(ldlm.gate(), loop), calls).register(javalin.routes);
         }

@@ -28,6 +28,12 @@ final class HttpLimits {
     /** The length up to which the request line with the headers is usual. */
     static final int USUAL_HEADER_BYTES = 512;
 
+    /** The length up to which a body is usual. Such a request is never refused because others are in work. */
+    static final int USUAL_BODY_BYTES = 1024;
+
+    /** The length up to which an answer is sent in one piece, and is not counted. */
+    static final int SHORT_ANSWER = 8 * 1024;
+
     /** The approximate memory of a request that has not arrived whole, with its buffer. */
     static final int UNFINISHED_BYTES = 12 * 1024;
 

@@ -11,8 +11,6 @@ import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import org.eclipse.jetty.server.ConnectionMetaData;
-import org.eclipse.jetty.server.Request;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,9 +19,6 @@ import org.slf4j.LoggerFactory;
  * memory as a whole, and its names count in the {@link Backlog} until the client has read them. Thread-safe.
  */
 final class JsonAnswers {
-    /** An answer up to this many characters is sent in one piece. */
-    private static final int SHORT = 8 * 1024;
-
     private static final Logger log = LoggerFactory.getLogger(JsonAnswers.class);
 
     private final Backlog backlog;
@@ -49,7 +44,7 @@ final class JsonAnswers {
                     .answer(context);
             return;
         }
-        if (length.characters <= SHORT) {
+        if (length.characters <= HttpLimits.SHORT_ANSWER) {
             new Answer(status, Answer.JSON, json.toJson(value)).answer(context);
         } else {
             stream(context.status(status).contentType(Answer.JSON), value, Character.BYTES * length.characters);
@@ -57,19 +52,13 @@ final class JsonAnswers {
     }
 
     private void stream(Context context, Object value, long bytes) {
-        Request request = RequestFilter.jetty(context);
-        ConnectionMetaData connection = request.getConnectionMetaData();
-        Backlog.Part unread = backlog.of(
-                connection.getRemoteSocketAddress(), connection.getConnection().getEndPoint()::close);
-        unread.set(bytes);
+        new UnreadAnswers(backlog).count(context, bytes);
         try {
             Writer out = new BufferedWriter(new OutputStreamWriter(context.outputStream(), StandardCharsets.UTF_8));
             json.toJson(value, out);
             out.flush();
         } catch (IOException | JsonIOException gone) {
-            log.debug("{} did not read its answer", connection.getRemoteSocketAddress(), gone);
-        } finally {
-            unread.set(0);
+            log.debug("{} did not read its answer", RequestFilter.ip(context), gone);
         }
     }
 

@@ -10,7 +10,6 @@ import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.admin.DeniedException;
 import io.claviger.server.http.RestSessions.Question;
-import io.claviger.server.security.Backlog;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -47,6 +46,11 @@ final class RestApi {
     private static final String SET_COOKIE = "Set-Cookie";
     private static final Set<String> WITHOUT_SESSION =
             Set.of("POST /session", "DELETE /session", "GET /openapi.json", "HEAD /openapi.json");
+    private static final Bodies.Rules BODY_RULES = new Bodies.Rules(
+            HttpLimits.MAX_BODY_BYTES,
+            Answer.TOO_LARGE,
+            Answer.status(400, 3, "the body is truncated"),
+            Answer.TOO_MUCH_WAITS);
 
     private final RestSessions sessions;
     private final SessionCookie cookie;
@@ -54,15 +58,10 @@ final class RestApi {
     private final boolean console;
 
     /** @param console whether the paths of {@link AdminApi} exist, which need no session, and requests may wait */
-    RestApi(RestSessions sessions, SessionCookie cookie, Backlog backlog, boolean console) {
+    RestApi(RestSessions sessions, SessionCookie cookie, Bodies bodies, boolean console) {
         this.sessions = sessions;
         this.cookie = cookie;
-        this.bodies = new Bodies(
-                backlog,
-                HttpLimits.MAX_BODY_BYTES,
-                Answer.TOO_LARGE,
-                Answer.status(400, 3, "the body is truncated"),
-                Answer.TOO_MUCH_WAITS);
+        this.bodies = bodies;
         this.console = console;
     }
 
@@ -203,7 +202,7 @@ final class RestApi {
     private Handler endpoint(Set<Field> fields, Endpoint endpoint) {
         return context -> {
             RestSession session = Objects.requireNonNull(context.attribute(SESSION));
-            context.future(() -> bodies.read(RequestFilter.jetty(context))
+            context.future(() -> bodies.read(RequestFilter.jetty(context), BODY_RULES)
                     .thenCompose(utf8 -> endpoint.answer(context, session, JsonBody.read(utf8, fields)))
                     .thenAccept(answer -> answer.answer(context)));
         };

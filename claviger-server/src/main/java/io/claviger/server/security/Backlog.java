@@ -91,11 +91,11 @@ public final class Backlog {
         part.close.run();
     }
 
-    /** The memory that one connection uses. Calls for the same part must not overlap. */
+    /** The memory that one connection uses. */
     public final class Part {
         private final @Nullable SocketAddress client;
         private final Runnable close;
-        private long bytes;
+        private volatile long bytes;
         private boolean isClosed;
         private long unfinished;
         private boolean isSending;
@@ -127,8 +127,7 @@ public final class Backlog {
 
         /** Sets the size of this part. */
         public void set(long now) {
-            // This read needs no lock, because only calls for this part change the field. Most calls end here: most
-            // requests are complete, and most answers are read.
+            // Most calls end here, without a lock: most requests are complete, and most answers are read.
             if (now != bytes) {
                 change(this, now).forEach(Backlog.this::close);
             }

@@ -5,6 +5,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
 import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
@@ -24,6 +25,7 @@ import java.util.function.Function;
 /** An HTTP front without a server around it, for tests that replace its engine or its listener. */
 final class LoneFront implements AutoCloseable {
     private final EventExecutor executor = new DefaultEventExecutor();
+    private final Guard guard = Guard.none();
     private final HttpFront front;
 
     LoneFront(Function<EventExecutor, Sequencer> engine, boolean keepOnDisconnect) {
@@ -36,7 +38,7 @@ final class LoneFront implements AutoCloseable {
                 new AtomicLong()::incrementAndGet,
                 new OwnerKeys()::next,
                 LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect));
-        front = new HttpFront(config, Guard.none(), executor, ldlm, Optional.empty());
+        front = new HttpFront(config, guard, executor, ldlm, Optional.empty());
         front.prepare();
     }
 
@@ -52,6 +54,10 @@ final class LoneFront implements AutoCloseable {
 
     InetSocketAddress address() {
         return front.address();
+    }
+
+    Backlog backlog() {
+        return guard.backlog();
     }
 
     RestClient session() {

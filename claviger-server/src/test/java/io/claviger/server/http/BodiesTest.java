@@ -1,0 +1,121 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.security.Backlog;
+import io.claviger.server.security.Backlogs;
+import io.javalin.Javalin;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the memory limits of a body while it arrives, while the server works on it, and while its request waits. */
+class BodiesTest {
+    private static final int LIMIT_BYTES = 120_000;
+
+    /** There is room to work on one such body, but not on two. */
+    private static final String LONG = "x".repeat(15_000);
+
+    private static final Bodies.Rules RULES =
+            new Bodies.Rules(LIMIT_BYTES, Answer.TOO_LARGE, Answer.status(400, 3, "truncated"), Answer.TOO_MUCH_WAITS);
+
+    private final Backlog backlog = Backlogs.limitedTo(LIMIT_BYTES);
+    private final CountDownLatch isInWork = new CountDownLatch(1);
+    private final CompletableFuture<Void> slowWork = new CompletableFuture<>();
+
+    @SuppressWarnings("NullAway.Init") // Each test starts it.
+    private Javalin app;
+
+    private void start(Duration work) {
+        Bodies bodies = new Bodies(backlog, work);
+        app = Javalin.create(config -> {
+                    config.routes.exception(
+                            BadBodyException.class,
+                            (bad, context) -> bad.answer().answer(context));
+                    config.routes.post(
+                            "/quick",
+                            context -> context.future(() -> bodies.read(RequestFilter.jetty(context), RULES)));
+                    config.routes.post(
+                            "/slow",
+                            context -> context.future(() -> bodies.read(RequestFilter.jetty(context), RULES)
+                                    .thenRun(isInWork::countDown)
+                                    .thenCompose(read -> slowWork)));
+                })
+                .start("127.0.0.1", 0);
+    }
+
+    @AfterEach
+    void stop() {
+        slowWork.complete(null);
+        app.stop();
+    }
+
+    private RawHttp connect() throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), app.port());
+        socket.setSoTimeout(20_000);
+        return new RawHttp(socket);
+    }
+
+    private int status(String body) throws IOException {
+        try (RawHttp client = connect()) {
+            return client.post("/quick", "", body).reply().status();
+        }
+    }
+
+    @Test
+    void aBodyIsRefusedWhileItArrives_ifTheBacklogIsFull() throws Exception {
+        start(Duration.ofMinutes(1));
+        // Other connections leave less room than the body needs, and each of them is smaller.
+        for (int i = 0; i < 10; i++) {
+            backlog.of(null, () -> {}).set(LIMIT_BYTES / 12);
+        }
+        try (RawHttp client = connect()) {
+            client.send("POST /quick HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100000\r\n\r\n" + LONG);
+            assertThat(client.reply().status()).isEqualTo(503);
+        }
+    }
+
+    @Test
+    void longBodiesAreRefusedWhileOthersAreInWork_andUsualOnesAreNot() throws Exception {
+        start(Duration.ofMinutes(1));
+        try (RawHttp first = connect()) {
+            first.post("/slow", "", LONG);
+            assertThat(isInWork.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(status(LONG)).isEqualTo(503);
+            assertThat(status("x".repeat(HttpLimits.USUAL_BODY_BYTES))).isEqualTo(200);
+
+            slowWork.complete(null);
+            assertThat(first.reply().status()).isEqualTo(200);
+            // The connection takes its next request only after the first one has given back its room.
+            for (int i = 0; i < 5; i++) {
+                assertThat(first.post("/quick", "", LONG).reply().status()).isEqualTo(200);
+            }
+        }
+    }
+
+    @Test
+    void aRequestThatWaitsGivesBackItsRoom_andIsClosedIfTheBacklogIsFull() throws Exception {
+        start(Duration.ofMillis(50));
+        try (RawHttp waiting = connect()) {
+            waiting.post("/slow", "", LONG);
+            assertThat(isInWork.await(20, TimeUnit.SECONDS)).isTrue();
+            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+            while (status(LONG) != 200) {
+                assertThat(end - System.nanoTime())
+                        .as("time left to get the room")
+                        .isPositive();
+            }
+
+            for (int i = 0; i < 10; i++) {
+                backlog.of(null, () -> {}).set(LIMIT_BYTES / 10);
+            }
+            assertThat(waiting.isEnd()).isTrue();
+        }
+    }
+}

@@ -1,0 +1,30 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.security.Backlog;
+import io.claviger.server.sequencer.VolatileSequencer;
+import java.net.Socket;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the answers of the HTTP front count in the {@link Backlog}. */
+class UnreadAnswersTest {
+    @Test
+    void aLongAnswerCounts_andAShortOneDoesNot() throws Exception {
+        try (LoneFront front = new LoneFront(VolatileSequencer::new, false).open();
+                RawHttp client = new RawHttp(
+                        new Socket(front.address().getAddress(), front.address().getPort()))) {
+            Backlog backlog = front.backlog();
+            AtomicBoolean isOverLimit = new AtomicBoolean();
+            backlog.of(null, () -> isOverLimit.set(true)).set(backlog.limitBytes());
+
+            assertThat(client.post("/session", "", "").reply().status()).isEqualTo(201);
+            assertThat(isOverLimit).isFalse();
+
+            client.send("GET /openapi.json HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            assertThat(client.reply().status()).isEqualTo(200);
+            assertThat(isOverLimit).isTrue();
+        }
+    }
+}
