@@ -3,6 +3,7 @@ package io.claviger.server.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.security.Backlog;
+import io.claviger.server.security.Backlogs;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -20,14 +21,16 @@ import org.junit.jupiter.api.Test;
 class FrameLimitsTest {
     private static final String LOCK = "/ldlm.LDLM/Lock";
 
+    private static final int LIMIT_BYTES = 1_000_000;
+
     /** Room for ten calls without messages. */
     private static final int ROOM_BYTES = 11 * FrameLimits.CALL_BYTES;
 
-    private final Backlog backlog = new Backlog();
+    private final Backlog backlog = Backlogs.limitedTo(LIMIT_BYTES);
     private final Http2ConnectionHandler http = new Http2ConnectionHandlerBuilder()
             .server(true)
             .frameListener(new Http2FrameAdapter())
-            .gracefulShutdownTimeoutMillis(0)
+            .gracefulShutdownTimeoutMillis(-1) // As gRPC, wait for pending calls without a limit.
             .build();
     private final EmbeddedChannel channel = new EmbeddedChannel(new FrameLimits(backlog), http);
     private final ChannelHandlerContext context = channel.pipeline().context(http);
@@ -42,6 +45,7 @@ class FrameLimitsTest {
 
     @AfterEach
     void close() {
+        context.close();
         channel.finishAndReleaseAll();
     }
 
@@ -79,6 +83,16 @@ class FrameLimitsTest {
     void aCallOfReflectionCountsWithItsAnswers() throws Http2Exception {
         call("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo");
         assertThat(isOverLimit).isTrue();
+    }
+
+    @Test
+    void theLargestConnectionIsClosed_althoughItsCallIsPending() throws Http2Exception {
+        // These smaller connections replace the one that fills the backlog.
+        for (int i = 0; i < 100; i++) {
+            backlog.of(null, () -> {}).set(LIMIT_BYTES / 100);
+        }
+        send(call(LOCK), LIMIT_BYTES / 10);
+        assertThat(channel.isOpen()).isFalse();
     }
 
     @Test

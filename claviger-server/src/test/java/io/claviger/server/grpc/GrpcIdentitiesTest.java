@@ -76,6 +76,20 @@ class GrpcIdentitiesTest {
         }
     }
 
+    @Test
+    void A3_aRemovedIdentityLosesItsConnection_alsoWithAnUnfinishedCall() {
+        try (AccessServer server = new AccessServer(directory, TEAM, OPS);
+                TestConnection admin = server.administer("ops");
+                LdlmClient team = connect(server)) {
+            assertThat(team.tryLock("t/1").getLocked()).isTrue();
+            // A call that is never complete keeps a connection from ending in order.
+            team.beginCall();
+            assertThat(team.tryLock("t/2").getLocked()).isTrue();
+            server.change(OPS);
+            TestWait.until(() -> admin.lock("t/1").isEmpty());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"claims", "sessions"})
     void A5_atALimit_anotherConnectionCanStillUnlock(String limit) {

@@ -9,7 +9,9 @@ import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -59,6 +61,13 @@ record LdlmClient(ManagedChannel channel, Metadata headers) implements AutoClose
     /** Requests a lock without a deadline, and returns a future of the answer. */
     ListenableFuture<LockResponse> lockLater(LockRequest.Builder request) {
         return LDLMGrpc.newFutureStub(withHeaders()).lock(request.build());
+    }
+
+    /** Sends the headers of a call, and never its request. */
+    void beginCall() {
+        withHeaders()
+                .newCall(LDLMGrpc.getLockMethod(), CallOptions.DEFAULT)
+                .start(new ClientCall.Listener<>() {}, new Metadata());
     }
 
     UnlockResponse unlock(String name, String key) {
