@@ -1,6 +1,7 @@
 package io.claviger.server.grpc;
 
 import io.claviger.server.net.Transport;
+import io.claviger.server.security.Dropping;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;

@@ -2,7 +2,6 @@ package io.claviger.server.grpc;
 
 import io.claviger.server.security.Backlog;
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -45,9 +44,8 @@ final class FrameLimits extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         Http2ConnectionHandler http = context.pipeline().get(Http2ConnectionHandler.class);
         if (http != null && http.decoder().frameListener() != null) {
-            Channel channel = context.channel();
-            Backlog.Part bytes = backlog.of(channel.remoteAddress(), () -> Dropping.drop(channel));
-            Counter counter = new Counter(http.decoder().frameListener(), http.connection(), bytes);
+            Counter counter =
+                    new Counter(http.decoder().frameListener(), http.connection(), backlog.of(context.channel()));
             http.decoder().frameListener(counter);
             http.connection().addListener(counter.ends());
             context.pipeline().remove(this);

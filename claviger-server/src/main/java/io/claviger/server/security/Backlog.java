@@ -43,7 +43,7 @@ public final class Backlog {
 
     /** Returns the part of a connection. */
     public Part of(Channel channel) {
-        return of(channel.remoteAddress(), channel::close);
+        return of(channel.remoteAddress(), () -> Dropping.drop(channel));
     }
 
     /**
