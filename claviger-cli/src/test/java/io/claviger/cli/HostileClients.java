@@ -1,10 +1,10 @@
 package io.claviger.cli;
 
 import io.claviger.engine.ByteWriter;
+import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,11 +15,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Clients that try to use up a server's memory, connections and time. They connect from their own address. */
 final class HostileClients implements AutoCloseable {
     private static final InetSocketAddress SOURCE = new InetSocketAddress("127.0.0.3", 0);
+    private static final int LONG_BODIES = 400;
+    private static final int LONG_BODY_BYTES = 490_000;
+
+    /** Lets the server read what one connection has sent. */
+    private static final long PAUSE_MILLIS = 20;
 
     private final List<SocketChannel> open = new ArrayList<>();
     private final int textPort;
@@ -43,12 +49,15 @@ final class HostileClients implements AutoCloseable {
         SESSIONS_WITH_LONG_LABELS,
         NATIVE_FRAMES_WITHOUT_END,
         REST_BODIES_WITHOUT_END,
+        REST_NAMES_THAT_ARE_TOO_LONG,
+        WAITING_CALLS_WITH_LONG_BODIES,
         REST_SESSIONS,
         GRPC_MESSAGES_WITHOUT_END,
-        EMPTY_GRPC_FRAMES
+        EMPTY_GRPC_FRAMES,
+        WAITING_GRPC_CALLS_WITH_LONG_NAMES
     }
 
-    void attack(Attack attack) throws IOException {
+    void attack(Attack attack) throws IOException, InterruptedException {
         switch (attack) {
             case SILENT_CONNECTIONS -> send(2_000, textPort, new byte[0]);
             case LINES_WITHOUT_END -> send(600, textPort, ".".repeat(60_000).getBytes(StandardCharsets.US_ASCII));
@@ -62,20 +71,28 @@ final class HostileClients implements AutoCloseable {
             case MANY_NAMES -> lock(200_000, "many-");
             case SESSIONS_WITH_LONG_LABELS -> sessions(20_000);
             case NATIVE_FRAMES_WITHOUT_END -> send(100, textPort, unfinishedFrame());
-            case REST_BODIES_WITHOUT_END -> restBodies();
+            case REST_BODIES_WITHOUT_END -> restBodies("", 10_000);
+            case REST_NAMES_THAT_ARE_TOO_LONG -> restBodies("\"}", 0);
+            case WAITING_CALLS_WITH_LONG_BODIES -> waitingCalls();
             case REST_SESSIONS -> restSessions();
             case GRPC_MESSAGES_WITHOUT_END -> grpcMessages(1_000_000, 60);
             case EMPTY_GRPC_FRAMES -> grpcMessages(0, 200);
+            case WAITING_GRPC_CALLS_WITH_LONG_NAMES -> waitingGrpcCalls();
         }
+    }
+
+    private SocketChannel connect(int port) throws IOException {
+        SocketChannel channel = SocketChannel.open();
+        open.add(channel);
+        channel.bind(SOURCE);
+        channel.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+        return channel;
     }
 
     /** Opens connections, and sends on each as many bytes as the server accepts. */
     private void send(int connections, int port, byte[] bytes) throws IOException {
         for (int i = 0; i < connections; i++) {
-            SocketChannel channel = SocketChannel.open();
-            open.add(channel);
-            channel.bind(SOURCE);
-            channel.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            SocketChannel channel = connect(port);
             channel.configureBlocking(false);
             ByteBuffer rest = ByteBuffer.wrap(bytes);
             for (int tries = 0; rest.hasRemaining() && tries < 100; tries++) {
@@ -148,10 +165,25 @@ final class HostileClients implements AutoCloseable {
                 .array();
     }
 
-    private void restBodies() throws IOException {
-        String head = "POST /v1/lock HTTP/1.1\r\nHost: localhost\r\nContent-Length: 500000\r\nCookie: " + session()
-                + "\r\n\r\n{\"name\":\"";
-        send(150, httpPort, (head + "x".repeat(490_000)).getBytes(StandardCharsets.US_ASCII));
+    /** Sends long names, which the answers repeat. Together they are twice as large as the server's heap. */
+    private void restBodies(String end, int missingBytes) throws IOException {
+        String body = "{\"name\":\"" + "x".repeat(LONG_BODY_BYTES) + end;
+        post(LONG_BODIES, "POST /v1/lock", "Cookie: " + session() + "\r\n", body, missingBytes);
+    }
+
+    /** Makes calls that wait for one lock. Each has arrived before the next one begins. */
+    private void waitingCalls() throws IOException, InterruptedException {
+        String body = " ".repeat(LONG_BODY_BYTES) + "{\"name\":\"wanted\",\"wait_seconds\":30}";
+        for (int i = 0; i < LONG_BODIES; i++) {
+            post(1, "PUT /api/v1/requests/" + UUID.randomUUID(), "", body, 0);
+            Thread.sleep(PAUSE_MILLIS);
+        }
+    }
+
+    private void post(int connections, String route, String headers, String body, int missingBytes) throws IOException {
+        String head =
+                route + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + (body.length() + missingBytes) + "\r\n";
+        send(connections, httpPort, (head + headers + "\r\n" + body).getBytes(StandardCharsets.US_ASCII));
     }
 
     private void restSessions() throws IOException {
@@ -179,49 +211,34 @@ final class HostileClients implements AutoCloseable {
 
     /** Begins calls of the health service and never ends them. This service requires no password. */
     private void grpcMessages(int bytes, int frames) throws IOException {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.writeBytes("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-        frame(out, 4, 0, 0, new byte[0]);
-        ByteArrayOutputStream headers = new ByteArrayOutputStream();
-        header(headers, ":method", "POST");
-        header(headers, ":scheme", "http");
-        header(headers, ":path", "/grpc.health.v1.Health/Check");
-        header(headers, ":authority", "localhost");
-        header(headers, "content-type", "application/grpc");
-        header(headers, "te", "trailers");
-        frame(out, 1, 4, 1, headers.toByteArray());
+        RawGrpc out = new RawGrpc();
+        out.beginCall("/grpc.health.v1.Health/Check");
         if (bytes > 0) {
-            frame(
-                    out,
-                    0,
-                    0,
-                    1,
-                    ByteBuffer.allocate(5).put((byte) 0).putInt(bytes).array());
+            out.beginMessage(bytes);
         }
         for (int i = 0; i < frames; i++) {
-            frame(out, 0, 0, 1, new byte[Math.min(bytes, 1_000)]);
+            out.data(new byte[Math.min(bytes, 1_000)]);
         }
         send(300, grpcPort, out.toByteArray());
     }
 
-    private static void frame(ByteArrayOutputStream out, int type, int flags, int stream, byte[] content) {
-        out.writeBytes(ByteBuffer.allocate(9)
-                .put((byte) (content.length >> 16))
-                .putShort((short) content.length)
-                .put((byte) type)
-                .put((byte) flags)
-                .putInt(stream)
-                .array());
-        out.writeBytes(content);
-    }
-
-    /** Writes a header in the format of HPACK, without compression. */
-    private static void header(ByteArrayOutputStream out, String name, String value) {
-        out.write(0);
-        out.write(name.length());
-        out.writeBytes(name.getBytes(StandardCharsets.US_ASCII));
-        out.write(value.length());
-        out.writeBytes(value.getBytes(StandardCharsets.US_ASCII));
+    /** Makes calls that wait for one lock, and ignores it if the server asks to end the connection. */
+    private void waitingGrpcCalls() throws IOException, InterruptedException {
+        byte[] request =
+                LockRequest.newBuilder().setName("x".repeat(60_000)).build().toByteArray();
+        RawGrpc out = new RawGrpc();
+        for (int i = 0; i < 15; i++) {
+            out.call("/ldlm.LDLM/Lock", request);
+        }
+        for (int i = 0; i < LONG_BODIES; i++) {
+            SocketChannel channel = connect(grpcPort);
+            try {
+                channel.write(ByteBuffer.wrap(out.toByteArray()));
+            } catch (IOException closed) {
+                channel.close();
+            }
+            Thread.sleep(PAUSE_MILLIS);
+        }
     }
 
     @Override

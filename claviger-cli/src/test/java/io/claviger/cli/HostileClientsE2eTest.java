@@ -38,7 +38,12 @@ class HostileClientsE2eTest {
     @EnumSource
     void honestClientsAreServed(HostileClients.Attack attack) throws Exception {
         try (Program server = serve()) {
-            long millis = slowestCycleDuring(attack, server);
+            long millis;
+            try {
+                millis = slowestCycleDuring(attack, server);
+            } catch (Exception failed) {
+                throw new AssertionError(attack + ": the server ended with " + server.terminate(), failed);
+            }
             System.out.println(attack + ": the slowest honest cycle took " + millis + " ms");
             assertThat(millis).isLessThan(LIMIT_MILLIS);
             assertThat(server.terminate().status()).isZero();
