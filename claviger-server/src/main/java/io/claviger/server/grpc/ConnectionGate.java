@@ -94,7 +94,8 @@ final class ConnectionGate extends ChannelInboundHandlerAdapter {
 
     /** Prepares a connection for its calls, or for their refusal. Returns false if it must be closed at once. */
     private boolean admit(SocketAddress client, Channel channel) {
-        Optional<Place> place = guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, () -> Dropping.drop(channel));
+        Optional<Place> place =
+                guard.places().enter(client, GrpcLimits.CONNECTION_BYTES, () -> Dropping.closeSoon(channel));
         if (place.isEmpty() && !refused.add(client, channel)) {
             return false;
         }

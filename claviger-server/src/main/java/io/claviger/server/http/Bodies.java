@@ -138,7 +138,7 @@ final class Bodies {
         private void evict(Executor threads) {
             Arriving dropped = arriving.getAndSet(null);
             if (dropped == null) {
-                threads.execute(() -> HttpConnections.drop(connection));
+                threads.execute(connection.getConnection().getEndPoint()::close);
             } else {
                 // The task may wait long for a thread, so it must not refer to the bytes.
                 CompletableFuture<byte[]> body = dropped.body();

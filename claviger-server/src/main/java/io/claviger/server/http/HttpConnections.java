@@ -12,7 +12,6 @@ import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -64,11 +63,6 @@ final class HttpConnections extends HttpConnectionFactory {
         return (Place) connection.getAttribute(PLACE);
     }
 
-    /** Closes a connection for which the backlog has no room. With any other cause, Javalin logs a stack trace. */
-    static void drop(ConnectionMetaData connection) {
-        connection.getConnection().getEndPoint().close(new EofException("the backlog is full"));
-    }
-
     @Override
     public Connection newConnection(Connector connector, EndPoint endPoint) {
         return configure(new LimitedConnection(getHttpConfiguration(), connector, endPoint), connector, endPoint);
@@ -104,7 +98,7 @@ final class HttpConnections extends HttpConnectionFactory {
             EndPoint client = getEndPoint();
             if (longHeaders == null) {
                 longHeaders = backlog.of(
-                        client.getRemoteSocketAddress(), () -> getExecutor().execute(() -> drop(this)));
+                        client.getRemoteSocketAddress(), () -> getExecutor().execute(client::close));
             }
             longHeaderBytes = bytes;
             longHeaders.set(client.isOpen() ? bytes : 0);

@@ -114,6 +114,7 @@ public final class HttpFront implements Front {
         GracefulHandler requests = new GracefulHandler();
         server.insertHandler(requests);
         server.insertHandler(threads);
+        server.insertHandler(new ClosedConnections());
         ServerConnector connector = connector(server);
         server.addConnector(connector);
         return new Web(app, connector, requests);

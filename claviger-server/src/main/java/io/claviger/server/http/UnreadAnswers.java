@@ -27,7 +27,8 @@ record UnreadAnswers(Backlog backlog) {
     void count(Context context, long bytes) {
         Request request = RequestFilter.jetty(context);
         ConnectionMetaData connection = request.getConnectionMetaData();
-        Backlog.Part unread = backlog.of(connection.getRemoteSocketAddress(), () -> HttpConnections.drop(connection));
+        Backlog.Part unread = backlog.of(
+                connection.getRemoteSocketAddress(), connection.getConnection().getEndPoint()::close);
         Request.addCompletionListener(request, failure -> unread.set(0));
         unread.set(bytes);
     }

@@ -2,18 +2,31 @@ package io.claviger.server.security;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Ends connections without waiting for the client. After {@link Channel#close()}, gRPC would wait for all pending
+ * Ends connections whatever the client does. After {@link Channel#close()}, gRPC would wait for all pending
  * calls, and TLS for the client to read.
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class Dropping {
+    /** With the 2 s in which the server notices a changed access file, this fits into the 5 s of rule A3. */
+    private static final long GRACE_SECONDS = 2;
+
     private Dropping() {}
 
+    /** Closes a connection in order, so that pending calls can get their answers, and drops it after a short time. */
+    public static void closeSoon(Channel channel) {
+        Future<?> limit = GlobalEventExecutor.INSTANCE.schedule(() -> drop(channel), GRACE_SECONDS, TimeUnit.SECONDS);
+        channel.closeFuture().addListener(closed -> limit.cancel(false));
+        channel.close();
+    }
+
     /** Closes a connection past all its handlers. Any thread may call this. */
-    public static void drop(Channel channel) {
+    static void drop(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         if (first == null) {
             channel.close();

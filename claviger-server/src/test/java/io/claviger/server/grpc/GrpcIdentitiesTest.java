@@ -84,8 +84,11 @@ class GrpcIdentitiesTest {
             assertThat(team.tryLock("t/1").getLocked()).isTrue();
             // A call that is never complete keeps a connection from ending in order.
             team.beginCall();
-            assertThat(team.tryLock("t/2").getLocked()).isTrue();
+            Future<LockResponse> waiter =
+                    team.lockLater(LockRequest.newBuilder().setName("t/1"));
+            TestWait.until(() -> admin.waiting("t/1") == 1);
             server.change(OPS);
+            assertThatThrownBy(() -> waiter.get(20, TimeUnit.SECONDS)).hasMessageContaining("PERMISSION_DENIED");
             TestWait.until(() -> admin.lock("t/1").isEmpty());
         }
     }

@@ -1,0 +1,48 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.io.EofException;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.Callback;
+import org.junit.jupiter.api.Test;
+
+class ClosedConnectionsTest {
+    /** More than the kernel buffers. */
+    private static final int ANSWER_BYTES = 32 * 1024 * 1024;
+
+    @Test
+    void anAnswerWhoseConnectionTheServerClosesFailsAsIfTheClientHadLeft() throws Exception {
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        ClosedConnections handler = new ClosedConnections();
+        handler.setHandler(new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) {
+                response.write(true, ByteBuffer.allocate(ANSWER_BYTES), Callback.from(callback, failure::complete));
+                request.getConnectionMetaData().getConnection().getEndPoint().close();
+                return true;
+            }
+        });
+        Server jetty = new Server();
+        ServerConnector listener = new ServerConnector(jetty);
+        listener.setHost("127.0.0.1");
+        jetty.addConnector(listener);
+        jetty.setHandler(handler);
+        jetty.start();
+        try (RawHttp client = new RawHttp(new Socket(InetAddress.getLoopbackAddress(), listener.getLocalPort()))) {
+            client.post("/", "", "");
+            assertThat(failure.get(20, TimeUnit.SECONDS)).isInstanceOf(EofException.class);
+        } finally {
+            jetty.stop();
+        }
+    }
+}
