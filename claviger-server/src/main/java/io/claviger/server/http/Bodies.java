@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 final class Bodies {
-    /** A body is there as bytes, as text and as a request. */
+    /** The server keeps a body three times: as bytes, as text and as a parsed request. */
     private static final int COPIES = 3;
 
     private final Backlog backlog;

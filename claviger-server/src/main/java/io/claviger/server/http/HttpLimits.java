@@ -28,7 +28,7 @@ final class HttpLimits {
     /** The length up to which the request line with the headers is usual. */
     static final int USUAL_HEADER_BYTES = 512;
 
-    /** The length up to which a body is usual. Such a request is never refused because others are in work. */
+    /** Bodies up to this length are exempt from the limit that {@link Bodies} sets for requests in progress. */
     static final int USUAL_BODY_BYTES = 1024;
 
     /** The length up to which an answer is sent in one piece, and is not counted. */

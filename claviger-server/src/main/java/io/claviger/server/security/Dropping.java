@@ -7,7 +7,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ends connections whatever the client does. After {@link Channel#close()}, gRPC would wait for all pending
+ * Closes connections without the client's help. After {@link Channel#close()}, gRPC would wait for all pending
  * calls, and TLS for the client to read.
  */
 // Netty's futures need no check: a failed operation closes the channel.
@@ -18,14 +18,14 @@ public final class Dropping {
 
     private Dropping() {}
 
-    /** Closes a connection in order, so that pending calls can get their answers, and drops it after a short time. */
+    /** Closes a connection gracefully, so that pending calls can get their answers, and by force after a short time. */
     public static void closeSoon(Channel channel) {
         Future<?> limit = GlobalEventExecutor.INSTANCE.schedule(() -> drop(channel), GRACE_SECONDS, TimeUnit.SECONDS);
         channel.closeFuture().addListener(closed -> limit.cancel(false));
         channel.close();
     }
 
-    /** Closes a connection past all its handlers. Any thread may call this. */
+    /** Closes a connection at once, bypassing its handlers. Any thread may call this. */
     static void drop(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         if (first == null) {
