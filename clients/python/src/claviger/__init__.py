@@ -24,7 +24,7 @@ from ._loss import LossEvent
 from ._once import Attempt, Once, Outcome
 from ._records import Record, Records
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "AccessDeniedError",
