@@ -161,6 +161,9 @@ final class NodeSnapshots {
         try (SnapshotReader previous = files.open()) {
             if (previous != null) {
                 index = previous.load().getLastIncludedIndex();
+                if (index > last.getIndex()) {
+                    throw new IOException("the last snapshot is newer than entry " + last.getIndex());
+                }
                 copy.restore(index, SnapshotFiles.read(previous));
             }
         }

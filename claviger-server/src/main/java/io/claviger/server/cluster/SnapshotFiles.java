@@ -144,6 +144,7 @@ final class SnapshotFiles extends LocalSnapshotStorage {
     private final class Download extends SnapshotCopier {
         private final SnapshotCopier copier;
         private final long indexBefore;
+        private boolean hasEnded;
 
         Download(SnapshotCopier copier, long indexBefore) {
             this.copier = copier;
@@ -151,11 +152,18 @@ final class SnapshotFiles extends LocalSnapshotStorage {
         }
 
         @Override
-        public void join() throws InterruptedException {
+        public synchronized void join() throws InterruptedException {
+            if (hasEnded) {
+                // The leader has repeated its request.
+                return;
+            }
             copier.join();
-            received.set(copier.getReader());
-            // If the copier cannot complete the snapshot, it reports success, and returns the previous one.
-            if (copier.isOk() && getLastSnapshotIndex() > indexBefore) {
+            hasEnded = true;
+            Utils.closeQuietly(copier.getReader());
+            // The status of the copier does not tell whether it has replaced the last snapshot. If it has, JRaft must
+            // load the new one, even after a cancellation: the journal need not fit it.
+            if (getLastSnapshotIndex() > indexBefore) {
+                Utils.closeQuietly(received.getAndSet(open()));
                 return;
             }
             setError(RaftError.EAGAIN, "the snapshot was not stored");
@@ -169,7 +177,7 @@ final class SnapshotFiles extends LocalSnapshotStorage {
 
         @Override
         public @Nullable SnapshotReader getReader() {
-            return isOk() ? copier.getReader() : null;
+            return isOk() ? received.get() : null;
         }
 
         @Override

@@ -99,6 +99,22 @@ class SnapshotFilesTest {
     }
 
     @Test
+    void S12_aSnapshotThatHasReplacedTheLastOneIsLoaded_thoughANewLeaderCancelsTheDownload() throws Exception {
+        SnapshotFiles follower = withSnapshot("follower", 3);
+        try (SnapshotReader sent = withSnapshot("leader", 7).open()) {
+            SnapshotCopier copier =
+                    Objects.requireNonNull(follower.startToCopyFrom(sent.generateURIForCopy(), copying()));
+            while (follower.getLastSnapshotIndex() != 7) {
+                Thread.onSpinWait();
+            }
+            copier.cancel();
+            copier.join();
+            assertThat(copier.isOk()).isTrue();
+            assertThat(copier.getReader().load().getLastIncludedIndex()).isEqualTo(7);
+        }
+    }
+
+    @Test
     void S12_anIncompleteSnapshotDoesNotReplaceTheLastOne_andDoesNotEndTheNode() throws Exception {
         SnapshotFiles follower = withSnapshot("follower", 3);
         SnapshotFiles leader = withSnapshot("leader", 7);
