@@ -41,7 +41,7 @@ public final class CrashRun {
     private static final int MAX_ATTEMPTS = 3;
 
     private static final String USAGE = "CrashRun program=FILE folder=DIR ports=N,N"
-            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [disk=DIR] [faketime=FILE] [network=0] (1 = its own) [release=FILE]";
+            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [disk=DIR] [faketime=FILE] [network=0] (1 = its own) [release=FILE] [format1=FILE]";
 
     /** A lease of 15 s survives a pause of this length. The client renews it every 5 s, and its validity ends 0.3 s early. */
     private static final long HARMLESS_MILLIS = 9_000;
@@ -54,7 +54,7 @@ public final class CrashRun {
 
     private static final int FLOOD_BYTES = 384 << 10;
 
-    /** A cluster is replaced by one of the former release in the rounds 5, 30, 55 and so on, and is then upgraded. */
+    /** A cluster is replaced by one of a release in the rounds 5, 30, 55 and so on, and is then upgraded. */
     private static final int UPGRADE_EVERY = 25;
 
     private static final int FIRST_UPGRADE = 5;
@@ -80,13 +80,15 @@ public final class CrashRun {
         CUT,
         CLOCK,
         LONG_FREEZE,
-        UPGRADE
+        UPGRADE,
+        FORMAT_UPGRADE
     }
 
     private final CrashServer server;
     private final Rounds rounds;
     private final Random random;
     private final Optional<Path> release;
+    private final Optional<Path> format1;
 
     /** The accidents that the seed chooses from. The others take long, and have fixed rounds. */
     private final Set<Accident> possible = EnumSet.range(Accident.KILL, Accident.CLOCK);
@@ -98,9 +100,10 @@ public final class CrashRun {
     private long grants;
     private long writes;
 
-    private CrashRun(CrashServer server, Optional<Path> release, Rounds rounds) {
+    private CrashRun(CrashServer server, Optional<Path> release, Optional<Path> format1, Rounds rounds) {
         this.server = server;
         this.release = release;
+        this.format1 = format1;
         this.rounds = rounds;
         random = new Random(rounds.seed());
     }
@@ -118,7 +121,8 @@ public final class CrashRun {
                     path(given.text("disk", "")),
                     path(given.text("faketime", "")),
                     given.number("network", 0, 0, 1) == 1);
-            CrashRun test = new CrashRun(server, path(given.text("release", "")), Rounds.of(given));
+            CrashRun test = new CrashRun(
+                    server, path(given.text("release", "")), path(given.text("format1", "")), Rounds.of(given));
             given.finish();
             return test::run;
         });
@@ -134,12 +138,17 @@ public final class CrashRun {
         if (server.isCluster()) {
             possible.remove(Accident.FULL_DISK);
             skip(Accident.CUT, server.hasNetwork(), "the firewall cannot be changed (this needs root and iptables)");
-            skip(Accident.UPGRADE, release.isPresent(), "the release d9fb36b6 cannot be built");
+            skip(Accident.UPGRADE, release.isPresent(), "the release cdc70433 cannot be built");
+            skip(Accident.FORMAT_UPGRADE, format1.isPresent(), "the release d9fb36b6 cannot be built");
         } else {
             skip(Accident.FULL_DISK, server.hasSmallDisk(), "no small file system could be mounted (this needs root)");
             possible.removeAll(EnumSet.of(Accident.KILL_ALL, Accident.NEW_DISK, Accident.CUT));
         }
         server.preferShortStarts();
+        if (release.isPresent()) {
+            server.beginAgainWith(release.get());
+            server.awaitLeader(true, 2 * LIMIT_SECONDS);
+        }
         server.start();
         awaitGrant("start");
         ProtocolClients clients = new ProtocolClients(server, CrashLoad.started(server.uri(), rounds.seed()));
@@ -150,12 +159,13 @@ public final class CrashRun {
             done++;
             try {
                 Accident accident = accident(done);
-                if (accident == Accident.UPGRADE) {
+                if (isUpgrade(accident) && done > 1) {
                     finish(clients, name -> !name.startsWith(BoundLocks.PREFIX));
                     if (!load.violations().isEmpty()) {
                         break;
                     }
-                    clients = beginWithRelease(load, done);
+                    clients = beginWithRelease(
+                            (accident == Accident.UPGRADE ? release : format1).orElseThrow(), load, done);
                     load = clients.load();
                 }
                 round(clients, accident, done);
@@ -172,7 +182,10 @@ public final class CrashRun {
     }
 
     private Accident accident(int round) {
-        if (server.isCluster() && release.isPresent() && round % UPGRADE_EVERY == FIRST_UPGRADE) {
+        if (format1.isPresent() && round % (2 * UPGRADE_EVERY) == FIRST_UPGRADE) {
+            return Accident.FORMAT_UPGRADE;
+        }
+        if (release.isPresent() && (round == 1 || round % (2 * UPGRADE_EVERY) == FIRST_UPGRADE + UPGRADE_EVERY)) {
             return Accident.UPGRADE;
         }
         if (server.isCluster() && round % LONG_FREEZE_EVERY == FIRST_LONG_FREEZE) {
@@ -182,9 +195,14 @@ public final class CrashRun {
         return choice.get(random.nextInt(choice.size()));
     }
 
-    /** Replaces the cluster by a new one of the former release, with or without snapshots. Returns its clients. */
-    private ProtocolClients beginWithRelease(CrashLoad finished, int round) throws IOException, InterruptedException {
-        server.beginAgainWith(release.orElseThrow());
+    private static boolean isUpgrade(Accident accident) {
+        return accident == Accident.UPGRADE || accident == Accident.FORMAT_UPGRADE;
+    }
+
+    /** Replaces the cluster by a new one of a former release, with or without snapshots. Returns its clients. */
+    private ProtocolClients beginWithRelease(Path program, CrashLoad finished, int round)
+            throws IOException, InterruptedException {
+        server.beginAgainWith(program);
         server.awaitLeader(true, 2 * LIMIT_SECONDS);
         if (random.nextBoolean()) {
             try (LockClient client = LockClient.connect(server.uri())) {
@@ -226,9 +244,9 @@ public final class CrashRun {
             throws IOException, InterruptedException, ExecutionException, TimeoutException {
         CrashLoad load = clients.load();
         clients.begin(number);
-        // The former release does not keep such locks over a failover.
+        // The release d9fb36b6 does not keep such locks over a failover.
         Optional<BoundLocks> bound =
-                accident == Accident.UPGRADE ? Optional.empty() : Optional.of(acquireAtLeader(number));
+                accident == Accident.FORMAT_UPGRADE ? Optional.empty() : Optional.of(acquireAtLeader(number));
         bound.ifPresent(clients::contendFor);
         try (LockClient client = LockClient.connect(server.uri())) {
             KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
@@ -240,7 +258,8 @@ public final class CrashRun {
             outageBeganNanos = System.nanoTime();
             outageMillis = 0;
             String details = switch (accident) {
-                case UPGRADE -> upgrade(number);
+                case UPGRADE -> upgrade(clients, number);
+                case FORMAT_UPGRADE -> upgradeFormat(number);
                 case LONG_FREEZE -> freezeLeader(bound.orElseThrow(), number);
                 default -> server.chooseVictim(random) + happen(accident, number);
             };
@@ -257,6 +276,7 @@ public final class CrashRun {
                 alone.check(fresh, harmless);
                 awaited.check(fresh, harmless);
             }
+            clients.checkJob();
             load.checkProgress();
             List<String> losses = load.takeLosses();
             if (harmless && !losses.isEmpty()) {
@@ -294,9 +314,26 @@ public final class CrashRun {
         outageBeganNanos = now;
     }
 
-    private String upgrade(int round) throws IOException, InterruptedException {
-        Upgrade upgrade = new Upgrade(server, random.nextLong());
-        return round / UPGRADE_EVERY % 2 == 0 ? upgrade.nodeByNode(() -> awaitService(round)) : upgrade.allAtOnce();
+    /** Restarts one node at a time with the program under test, as the manual says. */
+    private String upgrade(ProtocolClients clients, int round) throws IOException, InterruptedException {
+        for (String name : server.names()) {
+            server.chooseVictim(name);
+            server.terminate();
+            server.upgrade(name);
+            server.start();
+            awaitService(round);
+            server.awaitLeader(true, 2 * LIMIT_SECONDS);
+            awaitService(round);
+            clients.checkJob();
+        }
+        return "upgrade from cdc70433, node by node";
+    }
+
+    private String upgradeFormat(int round) throws IOException, InterruptedException {
+        FormatUpgrade upgrade = new FormatUpgrade(server, random.nextLong());
+        return round / (2 * UPGRADE_EVERY) % 2 == 0
+                ? upgrade.nodeByNode(() -> awaitService(round))
+                : upgrade.allAtOnce();
     }
 
     /** Freezes the leader until the other nodes have granted a lock of its clients to another client. */

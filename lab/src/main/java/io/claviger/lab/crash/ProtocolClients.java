@@ -32,12 +32,14 @@ final class ProtocolClients {
     private final CrashServer server;
     private final CrashLoad load;
     private final LdlmClient ldlm;
+    private final Job job;
     private final Queue<BoundLocks> bound = new ConcurrentLinkedQueue<>();
 
     /** Connects to a running server, and adds the workers to the load. */
-    ProtocolClients(CrashServer server, CrashLoad load) {
+    ProtocolClients(CrashServer server, CrashLoad load) throws InterruptedException {
         this.server = server;
         this.load = load;
+        job = new Job(server.uri());
         ldlm = LdlmClient.builder("127.0.0.1:" + server.grpcPort()).retries(0).connect();
         load.startKind("text client", this::lockWithText);
         load.startKind("LDLM client", this::lockWithLdlm);
@@ -46,6 +48,10 @@ final class ProtocolClients {
 
     CrashLoad load() {
         return load;
+    }
+
+    void checkJob() {
+        job.check(load::violation);
     }
 
     private void lockWithText(Random random) throws IOException, InterruptedException {
@@ -131,6 +137,7 @@ final class ProtocolClients {
     /** Ends the whole load, and closes the clients. */
     void stop() throws IOException, InterruptedException {
         load.stop();
+        job.close();
         for (BoundLocks locks : bound) {
             locks.close();
         }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /** Upgrades the nodes of a cluster from the release with format 1, and kills them while they convert their directories. */
-final class Upgrade {
+final class FormatUpgrade {
     /** A step of the conversion, in their order. */
     private enum Step {
         BEGUN,
@@ -37,7 +37,7 @@ final class Upgrade {
     private final Random random;
     private final List<String> kills = new ArrayList<>();
 
-    Upgrade(CrashServer cluster, long seed) {
+    FormatUpgrade(CrashServer cluster, long seed) {
         this.cluster = cluster;
         this.random = new Random(seed);
     }
