@@ -194,7 +194,9 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             }
             entries.settle();
             log.info("This node leads the cluster");
-            roles.lead(Recovery.lead(machineLoop, entries, state, keptLease, history), survey);
+            Sequencer sequencer = Recovery.lead(machineLoop, entries, state, keptLease, history);
+            membership.changes().leadWith(sequencer);
+            roles.lead(sequencer, survey);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
             entries.passLeadershipOn();

@@ -57,6 +57,9 @@ final class IncomingCalls implements NodePort.Receiver {
     public void receive(String peer, byte[] form, Consumer<byte[]> answer) {
         Message request = RaftMessages.decode(form);
         contacts.calledBy(peer);
+        if (request instanceof GetFileRequest part) {
+            contacts.copying(peer, part.getOffset());
+        }
         if (request instanceof AppendEntriesRequest entries) {
             // Entries must keep their order, so they stay on this thread. JRaft writes them on another one.
             long bytes = entries.getData().size();

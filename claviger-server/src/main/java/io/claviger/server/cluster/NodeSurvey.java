@@ -42,7 +42,7 @@ final class NodeSurvey implements ClusterControl {
     /** Creates a survey. {@code own} returns the report of this node, and may read files. */
     NodeSurvey(ClusterConfig config, Membership membership, Supplier<NodeReport> own) {
         this.config = config;
-        this.changes = new MemberChanges(membership);
+        this.changes = membership.changes();
         this.entries = membership.log();
         this.own = own;
         this.ownReport = own.get();
@@ -117,7 +117,7 @@ final class NodeSurvey implements ClusterControl {
 
     @Override
     public List<Response.Node> states() {
-        return new NodeStates(ownReport, seen()).states();
+        return changes.withProgress(new NodeStates(ownReport, seen()).states());
     }
 
     @Override

@@ -25,6 +25,7 @@ final class OutgoingCalls {
     private final Contacts contacts;
     private final Supplier<DiskState> disk;
     private final BiPredicate<Member, Message> isAllowed;
+    private final StaleMembers staleMembers = new StaleMembers();
 
     /**
      * Creates the sender.
@@ -51,7 +52,8 @@ final class OutgoingCalls {
         CompletableFuture<byte[]> result = new CompletableFuture<>();
         result.thenApply(form -> note(to, last, form)).whenCompleteAsync(callback::complete, executor);
         try {
-            port.call(to, RaftMessages.encode(request, disk.get()), Math.max(millis, LEAST_MILLIS), result);
+            byte[] form = RaftMessages.encode(staleMembers.toSend(to, request), disk.get());
+            port.call(to, form, Math.max(millis, LEAST_MILLIS), result);
         } catch (RejectedExecutionException closed) {
             throw new RemotingException(closed);
         }

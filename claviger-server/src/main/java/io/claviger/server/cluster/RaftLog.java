@@ -3,6 +3,7 @@ package io.claviger.server.cluster;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
@@ -71,6 +72,7 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     private final NodePort port;
     private final RaftNode node;
     private final MemberList members;
+    private final MemberChanger changer;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean isStarted;
@@ -155,6 +157,7 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         OutgoingCalls outgoing = new OutgoingCalls(port, contacts, storage::diskState, this::isAllowed);
         node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
         members = new MemberList(node, port);
+        changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
     }
 
     private NodeImpl raft() {
@@ -313,7 +316,26 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
      * @throws IOException if the members have changed since, this server does not lead, or a new member does not answer
      */
     void setMembers(List<Member> former, List<Member> next) throws IOException {
-        members.replace(former, next);
+        changer.replace(former, next, MemberChange.withoutWrites());
+    }
+
+    MemberChanger changer() {
+        return changer;
+    }
+
+    /** Returns the members before the change that this node's log ends in; empty if there is no such change. */
+    List<Member> formerMembers() {
+        List<LogEntry> changes = storage.content().memberEntries();
+        List<PeerId> former =
+                changes.isEmpty() ? null : changes.get(changes.size() - 1).getOldPeers();
+        return Objects.requireNonNullElse(former, List.<PeerId>of()).stream()
+                .map(peer -> port.routed(PortRpc.member(peer.getEndpoint())))
+                .toList();
+    }
+
+    /** Returns the index of the last entry on this node's disk. */
+    long lastStored() {
+        return storage.content().last();
     }
 
     // ------------------------------------------------------------------------------------------ the leader
@@ -331,6 +353,7 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
                         "The disk of this node {}. Node {} takes the lead",
                         disk,
                         better.get().node());
+                changer.stopChange("the disk of the leader " + disk);
                 transferTo(better.get());
             }
         } catch (RuntimeException broken) {
@@ -339,6 +362,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     }
 
     private boolean isAllowed(Member to, Message request) {
+        if (changer.isMuted(to) || StaleMembers.removesReceiverEarly(request)) {
+            return false;
+        }
         if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
             return succession.mayStand(timeout.leaderlessNanos());
         }

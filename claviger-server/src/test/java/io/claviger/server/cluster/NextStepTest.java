@@ -36,7 +36,7 @@ class NextStepTest {
             true  | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | stop node b and node c
             """)
     void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, NodeState b, NodeState c, String expected) {
-        String message = NextStep.ofNewNode("a", hasData, others(b, c));
+        String message = NextStep.ofNewNode("a", new ServerAddress("lock1", 7660), hasData, others(b, c));
         assertThat(message).contains(expected);
         assertThat(message.contains("cluster replace")).isEqualTo(expected.contains("cluster replace"));
     }
