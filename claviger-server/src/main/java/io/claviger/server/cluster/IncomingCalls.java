@@ -22,10 +22,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes the calls of members to JRaft, and limits those that wait for the disk. Called on the event loop. */
+/** Passes the calls of members to JRaft, and limits those that wait for the disk. Called on the event loop,
+ * which never calls JRaft: its lock is held while a vote is written. */
 final class IncomingCalls implements NodePort.Receiver {
     /** With this many bytes of entries that wait for the disk, further entries are refused: 8 MiB. */
     static final long MAX_WAITING_BYTES = 8 << 20;
+
+    /** With this many entries and heartbeats that wait for JRaft's lock, further ones are refused. */
+    static final int MAX_ORDERED_CALLS = 256;
 
     /** How many other calls may run. Each has a thread, because it may wait for the disk. */
     static final int MAX_SLOW_CALLS = 32;
@@ -36,7 +40,9 @@ final class IncomingCalls implements NodePort.Receiver {
     private final Contacts contacts;
     private final ElectionTimeout timeout;
     private final Supplier<DiskState> disk;
+    private final Executor ordered;
     private final Executor slow;
+    private final Semaphore orderedCalls = new Semaphore(MAX_ORDERED_CALLS);
     private final AtomicLong waitingBytes = new AtomicLong();
     private final Semaphore slowCalls = new Semaphore(MAX_SLOW_CALLS);
 
@@ -45,11 +51,13 @@ final class IncomingCalls implements NodePort.Receiver {
             Contacts contacts,
             ElectionTimeout timeout,
             Supplier<DiskState> disk,
+            Executor ordered,
             Executor slow) {
         this.node = node;
         this.contacts = contacts;
         this.timeout = timeout;
         this.disk = disk;
+        this.ordered = ordered;
         this.slow = slow;
     }
 
@@ -61,16 +69,19 @@ final class IncomingCalls implements NodePort.Receiver {
             contacts.copying(peer, part.getOffset());
         }
         if (request instanceof AppendEntriesRequest entries) {
-            // Entries must keep their order, so they stay on this thread. JRaft writes them on another one.
             long bytes = entries.getData().size();
             boolean isBusy = waitingBytes.getAndAdd(bytes) > MAX_WAITING_BYTES && bytes > 0;
             RpcRequestClosure done = closure(request, answer.andThen(sent -> waitingBytes.addAndGet(-bytes)));
-            if (isBusy) {
+            if (isBusy || !orderedCalls.tryAcquire()) {
                 refuse(done);
+                timeout.ledBy(peer);
             } else {
-                handle(request, done);
+                ordered.execute(() -> {
+                    handle(request, done);
+                    timeout.ledBy(peer);
+                    orderedCalls.release();
+                });
             }
-            timeout.ledBy(peer);
         } else if (slowCalls.tryAcquire()) {
             slow.execute(() -> {
                 handle(request, closure(request, answer));
@@ -83,7 +94,8 @@ final class IncomingCalls implements NodePort.Receiver {
 
     @Override
     public void disconnected(String peer) {
-        timeout.disconnected(peer);
+        // After its last call, which would make it the leader again.
+        ordered.execute(() -> timeout.disconnected(peer));
     }
 
     private static void refuse(RpcRequestClosure done) {

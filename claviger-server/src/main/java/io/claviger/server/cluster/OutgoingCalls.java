@@ -7,7 +7,9 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.google.protobuf.Message;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiPredicate;
@@ -21,6 +23,7 @@ final class OutgoingCalls {
      */
     private static final long LEAST_MILLIS = 10_000;
 
+    private final Map<String, Executor> ordered = new ConcurrentHashMap<>();
     private final NodePort port;
     private final Contacts contacts;
     private final Supplier<DiskState> disk;
@@ -46,8 +49,10 @@ final class OutgoingCalls {
         if (!RaftMessages.isKnown(request) || !isAllowed.test(to, request)) {
             throw new RemotingException("the request is not sent");
         }
-        // Answers to entries stay on the event loop, which keeps their order and saves a change of threads.
-        Executor executor = request instanceof AppendEntriesRequest ? Runnable::run : callback.executor();
+        // Answers to entries must keep their order. JRaft reads the journal for the next ones, or writes a new term.
+        Executor executor = request instanceof AppendEntriesRequest
+                ? ordered.computeIfAbsent(to.peer(), peer -> new OrderedThread("claviger-raft-answers"))
+                : callback.executor();
         long last = lastEntry(request);
         CompletableFuture<byte[]> result = new CompletableFuture<>();
         result.thenApply(form -> note(to, last, form)).whenCompleteAsync(callback::complete, executor);

@@ -49,6 +49,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     /** With more pending entries, fewer commands would share one. */
     private static final int MAX_PENDING = 2;
 
+    /** A leader has 10 s to repair its snapshot. Then another node takes the lead. */
+    private static final long REPAIR_NANOS = 10_000_000_000L;
+
     private static final long WATCH_MILLIS = 50;
     private static final long PASS_ON_MILLIS = 1_500;
     private static final long FOUND_MILLIS = 5_000;
@@ -67,7 +70,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     private final ScheduledExecutorService watcher =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-raft-watch", true));
     private final JournalStorage storage;
+    private final SnapshotFiles snapshotFiles;
     private final NodeSnapshots snapshots;
+    private final NodeMachine machine;
     private final Succession succession;
     private final NodePort port;
     private final RaftNode node;
@@ -115,12 +120,21 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
             LoggedState replica,
             Elections elections)
             throws IOException {
-        this(directory, CallerLog::open, new Member(self, address), tls, answers, replica, elections);
+        this(
+                directory,
+                CallerLog::open,
+                SnapshotStep.Listener.NONE,
+                new Member(self, address),
+                tls,
+                answers,
+                replica,
+                elections);
     }
 
     RaftLog(
             Path directory,
             Journals journals,
+            SnapshotStep.Listener steps,
             Member self,
             @Nullable NodeTls tls,
             UnaryOperator<String> answers,
@@ -140,21 +154,24 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         } catch (DamagedLogException | CorruptDataException damaged) {
             throw withAdvice(damaged);
         }
-        SnapshotFiles snapshotFiles;
         try {
-            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"));
+            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"), firstEntry(), slow, steps);
             // The port passes no call on before this node joins a group.
-            IncomingCalls incoming = new IncomingCalls(this::raft, contacts, timeout, storage::diskState, slow);
+            IncomingCalls incoming = new IncomingCalls(
+                    this::raft, contacts, timeout, this::diskState, new OrderedThread("claviger-raft-entries"), slow);
             port = new NodePort(self, tls, answers, incoming);
+        } catch (CorruptDataException damaged) {
+            storage.journal().close();
+            throw withAdvice(damaged);
         } catch (IOException | RuntimeException unusable) {
             storage.journal().close();
             throw unusable;
         }
         port.redirect(self);
         snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
-        succession = new Succession(System::nanoTime, contacts, storage::diskState);
-        NodeMachine machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
-        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, storage::diskState, this::isAllowed);
+        succession = new Succession(System::nanoTime, contacts, this::diskState);
+        machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
+        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, this::diskState, this::isAllowed);
         node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
         members = new MemberList(node, port);
         changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
@@ -208,6 +225,16 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     /** Returns how long the recent writes to this node's disk took; 0 if there were none. */
     long diskNanos() {
         return storage.meanWriteNanos();
+    }
+
+    /** Returns the index at which the journal begins. */
+    long firstEntry() {
+        return storage.content().first();
+    }
+
+    /** A snapshot that stays damaged counts as a hanging disk, because version 0.1.0 knows no further state. */
+    private DiskState diskState() {
+        return snapshotFiles.isDamagedFor(REPAIR_NANOS) ? DiskState.HANGING : storage.diskState();
     }
 
     boolean isDiskFull() {
@@ -344,11 +371,11 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         try {
             node.adjust();
             members.update();
-            snapshots.requestIfDue(done -> raft().snapshot(done));
+            snapshots.requestIfDue(done -> raft().snapshot(done), machine);
             Optional<Member> better = succession.successor(
                     leads() ? members.joined() : List.of(), storage.content().last());
             if (better.isPresent()) {
-                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs";
+                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs, or has a damaged snapshot";
                 log.warn(
                         "The disk of this node {}. Node {} takes the lead",
                         disk,

@@ -41,6 +41,9 @@ final class RaftNode {
     private static final int CALL_BYTES = 256 * 1024;
     private static final int CALL_MILLIS = 30_000;
 
+    /** After an hour, the copy of a snapshot begins anew. The port notices a dead follower by itself. */
+    private static final int SNAPSHOT_MILLIS = 3_600_000;
+
     /** The length of each of JRaft's four queues. */
     private static final int QUEUED_TASKS = 1024;
 
@@ -146,6 +149,7 @@ final class RaftNode {
         options.setLeaderLeaseTimeRatio(LEASE_PERCENT);
         options.setRpcDefaultTimeout(CALL_MILLIS);
         options.setRpcProcessorThreadPoolSize(ANSWER_THREADS);
+        options.setRpcInstallSnapshotTimeout(SNAPSHOT_MILLIS);
         options.setTimerPoolSize(1);
         options.setDisableCli(true);
         RaftOptions raft = options.getRaftOptions();
@@ -155,6 +159,7 @@ final class RaftNode {
         raft.setDisruptorBufferSize(QUEUED_TASKS);
         raft.setMaxReplicatorInflightMsgs(PENDING_CALLS);
         raft.setMaxBodySize(CALL_BYTES);
+        raft.setMaxByteCountPerRpc(OpenSnapshot.PART_BYTES);
         return options;
     }
 
