@@ -178,7 +178,8 @@ class PostgresE2eTest {
 
     private static String endOfSession(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT until FROM claviger.session ORDER BY ttl DESC LIMIT 1")) {
+                ResultSet row =
+                        statement.executeQuery("SELECT until FROM claviger.session ORDER BY ttl DESC LIMIT 1")) {
             assertThat(row.next()).isTrue();
             return row.getString(1);
         }
@@ -196,7 +197,9 @@ class PostgresE2eTest {
                         "spring.sql.init.mode=always",
                         "spring.sql.init.separator=^^^ END OF SCRIPT ^^^",
                         "spring.sql.init.schema-locations=" + script.toUri())
-                .run(context -> assertThat(context.getBean(LockClient.class).lock("a").tryAcquire()).isPresent());
+                .run(context -> assertThat(
+                                context.getBean(LockClient.class).lock("a").tryAcquire())
+                        .isPresent());
     }
 
     @Test

@@ -8,7 +8,6 @@ import io.claviger.testkit.UnknownHost;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -117,8 +116,8 @@ class TnlClientE2eTest {
     @CsvSource({"close, --info", "reset, --info", "close, --keep-alive", "reset, --keep-alive"})
     void lostServerIs122_withAndWithoutKeepAlive(String how, String option) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool =
-                        ToolProcess.start(directory, TnlClient.class, "--port", server.port(), option, "--keep-alive-secs=3600", "n")) {
+                ToolProcess tool = ToolProcess.start(
+                        directory, TnlClient.class, "--port", server.port(), option, "--keep-alive-secs=3600", "n")) {
             tool.untilOutput("ok\n");
             if (how.equals("close")) {
                 server.closeConnections();

@@ -145,7 +145,8 @@ class TnlDoSignalsE2eTest {
     void serverLostWhileTheCommandIsBeingStopped_is122_andStopsAllAtOnce() throws Exception {
         Path pids = file("pids");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, "trap 'echo hup' HUP; echo $$ >" + pids + "; while :; do sleep 0.1; done")) {
+                ToolProcess tool =
+                        start(server, "trap 'echo hup' HUP; echo $$ >" + pids + "; while :; do sleep 0.1; done")) {
             ToolProcess.until("it runs", () -> ToolProcess.survivors(pids).size() == 1);
             tool.signal("HUP");
             tool.untilOutput("hup");

@@ -239,7 +239,8 @@ class LdlmWireE2eTest {
         try (GrpcServer clocked = new GrpcServer(engine.server())) {
             LdlmClient holder = new LdlmClient(clocked.channel());
             LdlmClient rival = new LdlmClient(clocked.channel());
-            String key = holder.tryLock(tryRequest("a").setLockTimeoutSeconds(1)).getKey();
+            String key =
+                    holder.tryLock(tryRequest("a").setLockTimeoutSeconds(1)).getKey();
             for (int i = 0; i < 5; i++) {
                 engine.advance(Duration.ofMillis(900));
                 assertLocked(holder.renew("a", key, 1), "a");

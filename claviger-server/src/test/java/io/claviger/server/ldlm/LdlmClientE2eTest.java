@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -148,7 +147,8 @@ class LdlmClientE2eTest {
     @EnumSource
     void aGrantThatCrossesWithAWithdrawalIsGivenBack(FaultProxy.Direction heldBack) throws Exception {
         try (FaultProxy proxy = FaultProxy.to(server.address());
-                LdlmClient far = LdlmClient.connect("localhost:" + proxy.address().getPort())) {
+                LdlmClient far =
+                        LdlmClient.connect("localhost:" + proxy.address().getPort())) {
             LdlmLock held = a.lock("x");
             CompletableFuture<LdlmLock> waiting = far.lockAsync("x");
             awaitWaiters(1);
@@ -159,8 +159,11 @@ class LdlmClientE2eTest {
             held.unlock();
             assertThat(server.locks())
                     .singleElement()
-                    .satisfies(lock -> assertThat(lock.holders()).as("the grant").hasSize(1));
-            assertThat(waiting.cancel(true)).as("the client has not got the grant").isTrue();
+                    .satisfies(
+                            lock -> assertThat(lock.holders()).as("the grant").hasSize(1));
+            assertThat(waiting.cancel(true))
+                    .as("the client has not got the grant")
+                    .isTrue();
             proxy.heal();
             server.awaitNoLocks();
             assertThat(proxy.connections()).as("the connection has not ended").isEqualTo(1);

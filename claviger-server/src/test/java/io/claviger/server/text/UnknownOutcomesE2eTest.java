@@ -40,14 +40,14 @@ class UnknownOutcomesE2eTest {
             SplittableRandom random = new SplittableRandom(Long.getLong("claviger.seed", 1));
             int granted = 0;
             for (int round = 0; round < MOST_ROUNDS && (granted <= ENOUGH || unknown.get() == 0); round++) {
-            List<Callable<Integer>> clients = new ArrayList<>();
-            for (int i = 0; i < CLIENTS; i++) {
-                SplittableRandom own = random.split();
-                clients.add(() -> lockAndLeave(server, own));
-            }
-            for (Future<Integer> client : threads.invokeAll(clients)) {
-                granted += client.get();
-            }
+                List<Callable<Integer>> clients = new ArrayList<>();
+                for (int i = 0; i < CLIENTS; i++) {
+                    SplittableRandom own = random.split();
+                    clients.add(() -> lockAndLeave(server, own));
+                }
+                for (Future<Integer> client : threads.invokeAll(clients)) {
+                    granted += client.get();
+                }
             }
             assertThat(granted).as("clients that were granted a lock").isGreaterThan(ENOUGH);
             assertThat(unknown).as("unknown outcomes").hasPositiveValue();
