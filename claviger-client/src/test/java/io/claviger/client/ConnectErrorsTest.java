@@ -40,6 +40,9 @@ class ConnectErrorsTest {
     /** Longer than a test may take, because a refusal must not wait for the timeout. */
     private static final Duration TIMEOUT = Duration.ofHours(1);
 
+    /** The connect timeout for problems that the client retries. */
+    private static final Duration RETRYING = Duration.ofSeconds(2);
+
     /** The connect timeout for servers that never answer. */
     private static final Duration SHORT = Duration.ofMillis(500);
 
@@ -125,7 +128,7 @@ class ConnectErrorsTest {
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
-        assertThat(trouble(RemoteConfig.builder(), port, Duration.ofSeconds(2)))
+        assertThat(trouble(RemoteConfig.builder(), port, RETRYING))
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("localhost:" + port)
                 .hasMessageContaining("refuses connections")
@@ -228,7 +231,7 @@ class ConnectErrorsTest {
     void plainToTls() {
         TestCertificates certificates = new TestCertificates(folder);
         try (RunningServer server = secured(certificates.server().build(), certificates.trusting())) {
-            assertThat(trouble(RemoteConfig.builder(), server.socket().getPort()))
+            assertThat(trouble(RemoteConfig.builder(), server.socket().getPort(), RETRYING))
                     .hasMessageContaining("localhost:" + server.socket().getPort())
                     .hasMessageContaining("TLS");
         }

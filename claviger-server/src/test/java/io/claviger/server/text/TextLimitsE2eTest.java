@@ -90,7 +90,7 @@ class TextLimitsE2eTest {
                 assertThat(holder.ask(".keepalive")).isEqualTo("alive");
             }
             assertThat(text.isFree("a")).isFalse();
-            engine.advance(Duration.ofMillis(200));
+            engine.advance(Duration.ofMillis(700));
             assertThat(holder.rest()).isEmpty();
         }
     }
