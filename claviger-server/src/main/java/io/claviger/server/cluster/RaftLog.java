@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
@@ -73,6 +74,7 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     private final SnapshotFiles snapshotFiles;
     private final NodeSnapshots snapshots;
     private final NodeMachine machine;
+    private final NodeDigests digests;
     private final Succession succession;
     private final NodePort port;
     private final RaftNode node;
@@ -169,6 +171,7 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         }
         port.redirect(self);
         snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
+        digests = new NodeDigests(storage, snapshotFiles);
         succession = new Succession(System::nanoTime, contacts, this::diskState);
         machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
         OutgoingCalls outgoing = new OutgoingCalls(port, contacts, this::diskState, this::isAllowed);
@@ -360,6 +363,23 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
                 .toList();
     }
 
+    NodeDigests digests() {
+        return digests;
+    }
+
+    /**
+     * Returns the newest confirmed entry on the leader's disk. <b>Blocks</b> while a vote is written.
+     *
+     * @throws IllegalStateException if this node does not lead. Then its disk may still have entries that were replaced
+     */
+    LogId lastConfirmed() {
+        long applied = raft().getLastAppliedLogIndex();
+        if (!raft().isLeader()) {
+            throw new IllegalStateException("this node does not lead");
+        }
+        return digests.storedUpTo(applied);
+    }
+
     /** Returns the index of the last entry on this node's disk. */
     long lastStored() {
         return storage.content().last();
@@ -371,7 +391,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         try {
             node.adjust();
             members.update();
-            snapshots.requestIfDue(done -> raft().snapshot(done), machine);
+            if (!digests.holdsSnapshots()) {
+                snapshots.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
+            }
             Optional<Member> better = succession.successor(
                     leads() ? members.joined() : List.of(), storage.content().last());
             if (better.isPresent()) {
