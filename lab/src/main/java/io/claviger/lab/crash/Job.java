@@ -5,6 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.NotHoldingException;
 import io.claviger.client.RemoteConfig;
 import io.claviger.kv.Value;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -26,7 +27,11 @@ final class Job implements AutoCloseable {
     }
 
     /** Checks that the client and the server both know that the job holds its lock. */
-    void check(Consumer<String> violations) {
+    void check(Patience patience, Consumer<String> violations) throws IOException, InterruptedException {
+        patience.run("a write of the job", () -> write(violations));
+    }
+
+    private void write(Consumer<String> violations) {
         try {
             client.keyValues().ifHolding(lease).put(NAME, Value.text("running"));
             if (!lease.isValid()) {
@@ -39,6 +44,8 @@ final class Job implements AutoCloseable {
 
     @Override
     public void close() {
+        // If the end of the session got lost in an election, the lock would stay for minutes.
+        lease.release();
         client.close();
     }
 }
