@@ -207,6 +207,7 @@ public final class CrashRun {
             clients.check(holder);
             if (setup.isCluster()) {
                 round.deleteFiller();
+                NodeStates.compare(server, round.load()::violation);
             }
             System.out.printf(
                     Locale.ROOT,

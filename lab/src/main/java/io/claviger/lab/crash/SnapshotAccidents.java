@@ -94,10 +94,14 @@ final class SnapshotAccidents {
         return cases;
     }
 
-    /** Interrupts three snapshots. */
+    /** Interrupts three snapshots. The states are compared in between, because the next download would hide a difference. */
     String interrupt(Round round) throws IOException, InterruptedException {
         List<String> done = new ArrayList<>();
         for (Case next : List.of(others.next(), downloads.next(), downloads.next())) {
+            if (!done.isEmpty()) {
+                round.server().awaitAll();
+                NodeStates.compare(round.server(), round.load()::violation);
+            }
             if (round.load().hasViolation()) {
                 break;
             }
