@@ -1,5 +1,6 @@
 package io.claviger.server.cluster;
 
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.Connection;
@@ -7,6 +8,7 @@ import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
@@ -118,7 +120,7 @@ final class IncomingCalls implements NodePort.Receiver {
     /** Returns the answer, or null if JRaft gives it later. */
     private static @Nullable Message dispatch(RaftServerService node, Message request, RpcRequestClosure done) {
         if (request instanceof AppendEntriesRequest entries) {
-            return node.handleAppendEntriesRequest(entries, done);
+            return append(node, entries, done);
         } else if (request instanceof RequestVoteRequest vote) {
             return vote.getPreVote() ? node.handlePreVoteRequest(vote) : node.handleRequestVoteRequest(vote);
         } else if (request instanceof TimeoutNowRequest takeOver) {
@@ -127,6 +129,21 @@ final class IncomingCalls implements NodePort.Receiver {
             return node.handleInstallSnapshot(snapshot, done);
         }
         return FileService.getInstance().handleGetFile((GetFileRequest) request, done);
+    }
+
+    private static @Nullable Message append(RaftServerService node, AppendEntriesRequest call, RpcRequestClosure done) {
+        Message answer = node.handleAppendEntriesRequest(call, done);
+        // Only the refusal of a current leader names the last entry.
+        if (answer instanceof AppendEntriesResponse refusal
+                && !refusal.getSuccess()
+                && refusal.hasLastLogIndex()
+                && node instanceof Node raft) {
+            long applied = raft.getLastAppliedLogIndex();
+            if (call.getPrevLogIndex() < applied) {
+                return node.handleAppendEntriesRequest(AppliedEntries.without(call, applied), done);
+            }
+        }
+        return answer;
     }
 
     private RpcRequestClosure closure(Message request, Consumer<byte[]> answer) {
