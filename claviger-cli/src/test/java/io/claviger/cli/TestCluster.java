@@ -113,7 +113,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    String uri(String... names) {
+    private String uri(String... names) {
         return Stream.of(names)
                 .map(name -> "127.0.0.1:" + ports.get(name))
                 .collect(Collectors.joining(",", "claviger://", "?connect-timeout=60s"));

@@ -33,11 +33,10 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that the calling threads of a client, which share its single connection, cannot harm each other. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(240)
+@Timeout(60)
 class SharedConnectionTest {
     private static final int CLIENTS = 1_000;
     private static final int WAITING = 5_000;
-    private static final long PATIENCE_SECONDS = 120;
 
     private final RunningServer server = new RunningServer();
     private ExecutorService threads;
@@ -54,9 +53,8 @@ class SharedConnectionTest {
     }
 
     private LockClient connect() {
-        // On a busy machine, a thousand clients need some time. No session expires within a test.
-        return LockClient.connect(
-                "claviger://" + RunningServer.address(server.socket()) + "?connect-timeout=2m&session-ttl=10m");
+        // On a busy machine, a thousand clients need some time.
+        return LockClient.connect("claviger://" + RunningServer.address(server.socket()) + "?connect-timeout=50s");
     }
 
     private <T> CompletableFuture<T> inThread(Callable<T> task) {
@@ -104,9 +102,9 @@ class SharedConnectionTest {
                 CompletableFuture<Lease> other =
                         inThread(() -> client.lock("other").acquire());
                 waiter.join().interrupt();
-                assertThatThrownBy(() -> waiting.get(PATIENCE_SECONDS, TimeUnit.SECONDS))
+                assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))
                         .hasCauseInstanceOf(InterruptedException.class);
-                other.get(PATIENCE_SECONDS, TimeUnit.SECONDS).close();
+                other.get(10, TimeUnit.SECONDS).close();
             }
             // On a new connection, the client would first have to ask whether this lease is still held.
             held.renew();
@@ -132,7 +130,7 @@ class SharedConnectionTest {
                     }));
                 }
                 for (CompletableFuture<Void> done : all) {
-                    done.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    done.get(10, TimeUnit.SECONDS);
                 }
             }
         }
@@ -160,7 +158,7 @@ class SharedConnectionTest {
                     client.lock("mixed").acquire().release();
                 }
                 assertThat(connector.isShared()).isFalse();
-                call.get().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                call.get().get(10, TimeUnit.SECONDS);
                 assertThat(connector.isShared()).isTrue();
             }
         }
@@ -172,8 +170,8 @@ class SharedConnectionTest {
         BackgroundThread background = BackgroundThread.instance();
         CompletableFuture<Thread> thread = new CompletableFuture<>();
         background.execute(() -> thread.complete(Thread.currentThread()));
-        thread.get(PATIENCE_SECONDS, TimeUnit.SECONDS).interrupt();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        thread.get(10, TimeUnit.SECONDS).interrupt();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
         while (thread.get().isInterrupted()) {
             assertThat(System.nanoTime() - deadline).isNegative();
             connect().close();
@@ -192,13 +190,13 @@ class SharedConnectionTest {
                         inThread(() -> client.lock("second").acquire()),
                         inThread(() -> client.lock("third").acquire()));
                 for (CompletableFuture<Lease> other : others) {
-                    other.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                    other.get(10, TimeUnit.SECONDS);
                 }
                 Thread.currentThread().interrupt();
                 client.close();
                 assertThat(Thread.interrupted()).isTrue();
                 assertThat(held.isValid()).isFalse();
-                assertThat(rival.lock("left").acquire(Duration.ofSeconds(PATIENCE_SECONDS)))
+                assertThat(rival.lock("left").acquire(Duration.ofSeconds(2)))
                         .get()
                         .satisfies(Lease::close);
             }
@@ -224,7 +222,7 @@ class SharedConnectionTest {
             server.awaitWaiters("pool", most);
             held.release();
             for (Future<String> done : waiting) {
-                assertThat(done.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo("pool");
+                assertThat(done.get(10, TimeUnit.SECONDS)).isEqualTo("pool");
             }
         } finally {
             pool.shutdownNow();
@@ -249,7 +247,7 @@ class SharedConnectionTest {
                 }));
             }
             for (CompletableFuture<Void> done : all) {
-                done.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+                done.get(50, TimeUnit.SECONDS);
             }
         }
     }
@@ -291,9 +289,9 @@ class SharedConnectionTest {
                 });
             }
             // This would wait for ever if the requests above occupied all threads.
-            virtual.submit(() -> client.lock("free").acquire()).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            virtual.submit(() -> client.lock("free").acquire()).get(20, TimeUnit.SECONDS);
             taken.close();
-            assertThat(ended.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(ended.await(40, TimeUnit.SECONDS)).isTrue();
         } finally {
             virtual.shutdownNow();
         }
@@ -305,10 +303,10 @@ class SharedConnectionTest {
             for (int round = 0; round < 20; round++) {
                 Thread deep = new Thread(null, () -> dive(client, new int[1]), "deep", 300_000 + round * 8L);
                 deep.start();
-                deep.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
+                deep.join(10_000);
                 assertThat(deep.isAlive()).isFalse();
                 inThread(() -> client.lock("after").acquire())
-                        .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                        .get(10, TimeUnit.SECONDS)
                         .close();
             }
         }
@@ -341,7 +339,7 @@ class SharedConnectionTest {
             for (int round = 0; round < 3; round++) {
                 connector.failNext().set(true);
                 inThread(() -> client.lock("after an error").acquire())
-                        .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
+                        .get(10, TimeUnit.SECONDS)
                         .close();
                 assertThat(connector.failNext()).isFalse();
             }

@@ -21,9 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -34,9 +32,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 class WireFaultsE2eTest {
     /** Long enough that an attempt gets the longest time limit: 1 s. A shorter lease would shorten it. */
     private static final Duration LEASE = Duration.ofSeconds(12);
-
-    /** For faults that need no time limit. No test waits this long. */
-    private static final Duration LONG_LEASE = Duration.ofMinutes(10);
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Duration SOON = Duration.ofMillis(200);
@@ -50,11 +45,6 @@ class WireFaultsE2eTest {
     /** Longer than the time limit of an attempt. */
     private static final DynamoFault SLOW_ANSWER = DynamoFault.slowAnswer(Duration.ofSeconds(10));
 
-    private static final DynamoFault SLOW_REQUEST = DynamoFault.slowRequest(OVERTAKEN);
-
-    /** These faults need the real time limits of requests, which a busy machine may exceed without a fault. */
-    static final Set<DynamoFault> SLOW = Set.of(SLOW_REQUEST, SLOW_ANSWER);
-
     /** With these faults, the table has applied the request before its client notices anything. */
     private static final Set<DynamoFault> APPLIED_FIRST =
             Set.of(DynamoFault.APPLIED_BUT_ERROR, DynamoFault.APPLIED_BUT_CUT, SLOW_ANSWER);
@@ -66,7 +56,7 @@ class WireFaultsE2eTest {
             DynamoFault.THROTTLED,
             DynamoFault.SERVER_ERROR,
             DynamoFault.UNAVAILABLE,
-            SLOW_REQUEST,
+            DynamoFault.slowRequest(OVERTAKEN),
             SLOW_ANSWER,
             DynamoFault.CUT,
             DynamoFault.late(SOON),
@@ -80,8 +70,7 @@ class WireFaultsE2eTest {
 
     static Stream<Case> cases() {
         return Stream.of(DynamoLayout.values())
-                .flatMap(layout ->
-                        FAULTS.stream().filter(fault -> !SLOW.contains(fault)).map(fault -> new Case(layout, fault)));
+                .flatMap(layout -> FAULTS.stream().map(fault -> new Case(layout, fault)));
     }
 
     @BeforeAll
@@ -100,28 +89,16 @@ class WireFaultsE2eTest {
         trials.check(each);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    @Tag("full") // waits for time limits
-    void S1_S3_S8_attemptsThatTimeOutAreNeitherRivalsNorLosses(DynamoLayout layout) {
-        List<Case> cases = SLOW.stream().map(fault -> new Case(layout, fault)).toList();
-        try (SideBySide<Case> slow = new SideBySide<>(cases.size(), cases, each -> new Life(each).run())) {
-            cases.forEach(slow::check);
-        }
-    }
-
     /** The trial of one case. */
     private static final class Life {
         private final DynamoFault fault;
         private final RoughWire wire;
-        private final Duration length;
         private int foretold;
         private long newest;
 
         Life(Case each) {
             this.fault = each.fault();
-            this.length = SLOW.contains(fault) ? LEASE : LONG_LEASE;
-            this.wire = new RoughWire(each.layout(), length, !SLOW.contains(fault));
+            this.wire = new RoughWire(each.layout(), LEASE);
         }
 
         void run() throws InterruptedException {
@@ -195,12 +172,12 @@ class WireFaultsE2eTest {
             long before = newest;
             long start = System.nanoTime();
             foretell(wire.acquires());
-            Lease lease = client.lock(NAME, LockOptions.manualLease(length))
+            Lease lease = client.lock(NAME, LockOptions.manualLease(LEASE))
                     .acquire(PATIENCE)
                     .orElseThrow();
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .as("nobody's lease was waited for")
-                    .isLessThan(length);
+                    .isLessThan(LEASE);
             settle();
             lease.checkpoint();
             numbered(lease);

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/** A server whose engine has a clock that only the test advances. */
+/** A server with the HTTP API, whose engine has a clock that only the test advances. */
 public final class ClockedServer implements AutoCloseable {
     /** The engine's clock takes no larger step. */
     private static final long STEP_NANOS = 1_000_000_000L;
@@ -20,17 +20,13 @@ public final class ClockedServer implements AutoCloseable {
     private final CompletableFuture<Sequencer> sequencer = new CompletableFuture<>();
     private final ClavigerServer server;
 
-    /** Starts a server with the HTTP API. */
     public ClockedServer() throws ServerStartException {
-        this(ServerConfig.builder()
+        ServerConfig config = ServerConfig.builder()
                 .textPort(ServerConfig.OFF)
                 .grpcPort(ServerConfig.OFF)
                 .httpPort(0)
                 .console(true)
-                .build());
-    }
-
-    public ClockedServer(ServerConfig config) throws ServerStartException {
+                .build();
         server = ClavigerServer.start(config, executor -> {
             sequencer.complete(new VolatileSequencer(executor, nanos::get));
             return sequencer.join();
@@ -39,10 +35,6 @@ public final class ClockedServer implements AutoCloseable {
 
     public URI uri() {
         return URI.create("http://127.0.0.1:" + server.fronts().get(0).address().getPort());
-    }
-
-    public ClavigerServer server() {
-        return server;
     }
 
     /** Lets time pass, and ends what expires meanwhile. */

@@ -46,13 +46,13 @@ class LocalIsolationTest {
 
     @BeforeEach
     void collectWhatIsUncaught() {
-        usual = Thread.getDefaultUncaughtExceptionHandler();
-        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> uncaught.add(failure));
+        usual = Thread.currentThread().getUncaughtExceptionHandler();
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> uncaught.add(failure));
     }
 
     @AfterEach
     void invariantsHold() {
-        Thread.setDefaultUncaughtExceptionHandler(usual);
+        Thread.currentThread().setUncaughtExceptionHandler(usual);
         space.checkInvariants();
     }
 

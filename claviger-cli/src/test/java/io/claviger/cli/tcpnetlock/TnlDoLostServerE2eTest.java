@@ -51,6 +51,7 @@ class TnlDoLostServerE2eTest {
                 ToolProcess tool = start(server, familyOf("sleep 300; exit 0"))) {
             untilFamily(4);
 
+            long start = System.nanoTime();
             if (how.equals("close")) {
                 server.closeConnections();
             } else {
@@ -58,8 +59,8 @@ class TnlDoLostServerE2eTest {
             }
 
             assertThat(tool.status()).isEqualTo(122);
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(4));
             assertThat(ToolProcess.survivors(pids())).isEmpty();
-            // If a process had lasted until the end of the grace, a second line would report the KILL.
             assertThat(tool.err()).hasLineCount(1).startsWith(LOST).endsWith("Stopping the command.\n");
         }
     }

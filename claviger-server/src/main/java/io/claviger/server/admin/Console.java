@@ -423,7 +423,8 @@ public final class Console {
                 runtime.totalMemory() - runtime.freeMemory(),
                 runtime.maxMemory(),
                 nodes.stream()
-                        .map(node -> Views.Node.of(node, newest, server.cluster()))
+                        .map(node ->
+                                Views.Node.of(node, newest, server.cluster().vitals(node.name())))
                         .toList(),
                 Views.Happened.all(labels, server.history().newest("", Console::isAboutServers, 0, MAX_STARTS)),
                 server.history().metrics().rates().after(ratesAfter));

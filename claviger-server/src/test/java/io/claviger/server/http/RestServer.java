@@ -6,7 +6,6 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.TestConnection;
-import io.claviger.server.TestWait;
 import io.claviger.wire.Response;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -135,7 +134,13 @@ final class RestServer implements AutoCloseable {
 
     /** Waits for a condition, with a time limit. */
     static void await(BooleanSupplier condition, String what) {
-        TestWait.until(condition, what);
+        long deadline = System.nanoTime() + 20_000_000_000L;
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() > deadline) {
+                throw new AssertionError("waited in vain for " + what);
+            }
+            Thread.onSpinWait();
+        }
     }
 
     private static Socket connect(InetSocketAddress address) {

@@ -3,21 +3,18 @@ package io.claviger.server.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.claviger.server.ClockedServer;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.ServerStartException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests leases, wait times, slow readers, and many clients. {@link WaitingLinesTest} has the exact end of a wait. */
+/** Tests that need real time: leases, wait times, slow readers, and many clients. */
 class TextLimitsE2eTest {
     private static final int WANTED_IDLE = 10_000;
 
@@ -29,44 +26,38 @@ class TextLimitsE2eTest {
     }
 
     @Test
-    void L5_aWaitEndsNotBeforeItsTimeAndLeavesNothing() {
+    void L5_aWaitEndsOnTimeAndLeavesNothing() {
         try (Wire holder = server.holder("a");
                 Wire waiter = server.connect()) {
             long start = System.nanoTime();
             assertThat(waiter.send("lock,name:a,wait:0.3\n").rest()).isEqualTo("not-granted\n");
-            assertThat(elapsedMillis(start)).isGreaterThanOrEqualTo(290L);
+            assertThat(elapsedMillis(start)).isBetween(290L, 3_000L);
             assertThat(holder.ask("release")).isEqualTo("released");
         }
         assertThat(server.lockCount()).isZero();
     }
 
     @Test
-    void L5_aShortWaitOfASessionEndsBeforeAnEarlierLongOne() {
+    void L5_sessionWaitsEndOnTime() {
         try (Wire holder = server.holder("a");
                 Wire session = server.session()) {
-            session.send("lock,name:a,wait:600,id:1\nlock,name:a,wait:0.1,id:2\n");
+            session.send("lock,name:a,wait:1,id:1\nlock,name:a,wait:0.1,id:2\nlock,name:a,wait:60,id:3\n");
             assertThat(session.line()).isEqualTo("not-granted,id:2");
+            assertThat(session.line()).isEqualTo("not-granted,id:1");
             assertThat(holder.ask("release")).isEqualTo("released");
-            assertThat(session.line()).startsWith("ok,id:1,");
+            assertThat(session.line()).startsWith("ok,id:3,");
         }
     }
 
-    private static ClockedServer clocked() throws ServerStartException {
-        return new ClockedServer(
-                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
-    }
-
     @Test
-    void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() throws ServerStartException {
-        ClockedServer engine = clocked();
-        try (TextServer text = new TextServer(engine.server());
-                Wire holder = text.connect()) {
+    void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() {
+        try (Wire holder = server.connect()) {
+            long start = System.nanoTime();
             assertThat(holder.ask("lock,name:a,lease:1")).isEqualTo("ok");
-            engine.advance(Duration.ofMillis(999));
-            assertThat(text.isFree("a")).isFalse();
-            engine.advance(Duration.ofMillis(101));
+            assertThat(server.isFree("a")).isFalse();
             assertThat(holder.rest()).isEmpty();
-            assertThat(text.isFree("a")).isTrue();
+            assertThat(elapsedMillis(start)).isBetween(1_000L, 3_600L);
+            assertThat(server.isFree("a")).isTrue();
         }
     }
 
@@ -80,17 +71,14 @@ class TextLimitsE2eTest {
     }
 
     @Test
-    void S6_keepaliveRenewsALease() throws ServerStartException {
-        ClockedServer engine = clocked();
-        try (TextServer text = new TextServer(engine.server());
-                Wire holder = text.connect()) {
+    void S6_keepaliveRenewsALease() {
+        try (Wire holder = server.connect()) {
             assertThat(holder.ask("lock,name:a,lease:0.6")).isEqualTo("ok");
-            for (int i = 0; i < 5; i++) {
-                engine.advance(Duration.ofMillis(500));
+            long start = System.nanoTime();
+            while (elapsedMillis(start) < 1_500) {
                 assertThat(holder.ask(".keepalive")).isEqualTo("alive");
             }
-            assertThat(text.isFree("a")).isFalse();
-            engine.advance(Duration.ofMillis(700));
+            assertThat(server.isFree("a")).isFalse();
             assertThat(holder.rest()).isEmpty();
         }
     }

@@ -3,7 +3,6 @@ package io.claviger.server.text;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.LateAnswers;
 import io.claviger.server.ServerConfig;
-import io.claviger.server.TestWait;
 import java.net.InetSocketAddress;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -87,7 +86,13 @@ final class TextServer implements AutoCloseable {
 
     /** Waits for a condition, with a time limit. */
     static void await(BooleanSupplier condition, String what) {
-        TestWait.until(condition, what);
+        long deadline = System.nanoTime() + 10_000_000_000L;
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() > deadline) {
+                throw new AssertionError("waited in vain for " + what);
+            }
+            Thread.onSpinWait();
+        }
     }
 
     @Override

@@ -5,18 +5,21 @@ import io.claviger.LockClient;
 import io.claviger.lab.Arguments;
 import io.claviger.lab.Load;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
 
 /**
  * Kills and freezes the leader of a cluster, and checks how long clients get no service. The machine must have nothing
  * else to do.
  */
 public final class Failover {
-    private static final String USAGE = "Failover " + Setup.USAGE + " [rounds=3]";
+    private static final String USAGE = "Failover program=FILE folder=DIR ports=N,N,… (three for each node) [rounds=3]";
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -47,10 +50,18 @@ public final class Failover {
     public static void main(String[] words) {
         Load.main("Failover", USAGE, () -> {
             Arguments given = new Arguments(words);
-            Setup setup = Setup.of(given);
+            CrashServer cluster = new CrashServer(
+                    Path.of(given.text("program")),
+                    Path.of(given.text("folder")),
+                    Stream.of(given.text("ports").split(",", -1))
+                            .map(Integer::valueOf)
+                            .toList(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    false);
             long rounds = given.number("rounds", 3, 1, 1_000_000);
             given.finish();
-            return () -> new Failover(new CrashServer(setup, () -> "")).run(rounds);
+            return () -> new Failover(cluster).run(rounds);
         });
     }
 
@@ -84,14 +95,15 @@ public final class Failover {
     private Outage L7_serviceResumesInTimeAfterTheLeaderFails(Failure failure, int round)
             throws IOException, InterruptedException {
         cluster.start();
-        Node leader = cluster.awaitAll();
+        String leader = cluster.awaitLeader(true, PATIENCE.toSeconds());
+        cluster.chooseVictim(leader);
         try (LockClient connected = LockClient.connect(cluster.uri());
                 Lease held = connected.lock("held").acquire(PATIENCE).orElseThrow()) {
             long began = System.nanoTime();
             if (failure == Failure.KILL) {
-                leader.kill();
+                cluster.kill();
             } else {
-                leader.freeze();
+                cluster.freeze();
             }
             Lease next = connected.lock("free").acquire(PATIENCE).orElseThrow();
             double first = (System.nanoTime() - began) / 1e9;
@@ -105,13 +117,13 @@ public final class Failover {
                     "round %d: %s of the leader %s; next grant after %.2f s, a new client was served after %.2f s%n",
                     round,
                     failure.signal,
-                    leader.name(),
+                    leader,
                     first,
                     seconds);
             // Throws if the new leader does not know the lock.
             held.renew();
             if (failure == Failure.FREEZE) {
-                leader.thaw();
+                cluster.thaw();
             }
             return new Outage(first, seconds);
         }
