@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.claviger</groupId>
     <artifactId>claviger-parent</artifactId>
-    <version>0.1.0</version>
+    <version>0.2.0</version>
   </parent>
 
   <artifactId>claviger-cli</artifactId>
@@ -131,7 +131,7 @@
 
   <properties>
     <module.name>io.claviger.cli</module.name>
-    <distribution>${project.build.directory}/claviger-${project.version}</distribution>
+    <distribution>${project.build.directory}/claviger-dist</distribution>
     <buildStarted>${maven.build.timestamp}</buildStarted>
     <!-- This module is the last to end, so it has the machine to itself. -->
     <test.jvms>3</test.jvms>

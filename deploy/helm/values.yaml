@@ -8,7 +8,7 @@ resizeFrom: 0
 stopWaitSeconds: 3600
 
 # No image is published yet: docs/install.md says how to build it.
-image: registry.example.org/claviger:0.1.0
+image: registry.example.org/claviger:0.2.0
 
 # The name of the secret with the certificates and the password, which docs/install.md creates.
 secret: claviger

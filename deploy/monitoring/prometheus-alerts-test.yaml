@@ -73,3 +73,19 @@ tests:
             exp_annotations:
               summary: Clients of lock-1 have waited for locks for 30 minutes
               description: The console shows which locks block them. `claviger why NAME` explains one lock.
+
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_cluster_state_differs{job="claviger", instance="lock-1", node="a"}', values: 0x12}
+      - {series: 'claviger_cluster_state_differs{job="claviger", instance="lock-1", node="b"}', values: 0 0 1 1 0 1 0x6}
+      - {series: 'claviger_cluster_state_differs{job="claviger", instance="lock-2", node="b"}', values: 0 0 1 1 0 1 0x6}
+    alert_rule_test:
+      - {alertname: ClavigerStateDiffers, eval_time: 1m}
+      - alertname: ClavigerStateDiffers
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: claviger, node: b}
+            exp_annotations:
+              summary: The state of node b differs from that of the other nodes
+              description: Either side may have lost confirmed changes. See recovery.md.
+      - {alertname: ClavigerStateDiffers, eval_time: 12m}

@@ -19,6 +19,14 @@ groups:
           summary: A node of the cluster does not answer the others
           description: If more nodes fail, clients cannot take locks. `claviger cluster status` names the node.
 
+      - alert: ClavigerStateDiffers
+        # The range keeps the alert through an election.
+        expr: max by (job, node) (max_over_time(claviger_cluster_state_differs[5m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The state of node {{ $labels.node }} differs from that of the other nodes"
+          description: Either side may have lost confirmed changes. See recovery.md.
+
       - alert: ClavigerFull
         expr: claviger_full{resource!="share"} > 0
         labels: {severity: critical}

@@ -39,8 +39,7 @@ build_distribution() {
     return
   fi
   ./claviger --version >/dev/null
-  DIST=$(ls -d claviger-cli/target/claviger-[0-9]*/ | sort -V | tail -1)
-  DIST=${DIST%/}
+  DIST=claviger-cli/target/claviger-dist
 }
 
 # Starts a server on a free port and sets TEXT_PORT and SERVER_PID. CLAVIGER_JAVA_OPTS go to its JVM.

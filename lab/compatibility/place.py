@@ -55,7 +55,7 @@ def version(checkout: Path) -> str:
 
 
 def distribution_in(checkout: Path) -> Path:
-    return checkout / f"claviger-cli/target/claviger-{version(checkout)}"
+    return checkout / "claviger-cli/target/claviger-dist"
 
 
 def distribution() -> Path:
@@ -156,8 +156,8 @@ class Place:
         def look() -> Optional[str]:
             status = self.attempt(self.dist / "bin/claviger", "cluster", "status", "--url", url)
             rows = [line.split() for line in status.out.splitlines()]
-            leaders = [row[0] for row in rows if row[2:] == ["leads"]]
-            return leaders[0] if leaders and sum(row[2:] == ["follows"] for row in rows) == followers else None
+            leaders = [row[0] for row in rows if row[2:3] == ["leads"]]
+            return leaders[0] if leaders and sum(row[2:3] == ["follows"] for row in rows) == followers else None
         return until(look, f"a leader with {followers} followers")
 
     @staticmethod

@@ -1,4 +1,4 @@
-"""Runs the code blocks of docs/languages.md."""
+"""Runs the code blocks of docs/languages.md and docs/python.md."""
 
 import contextlib
 import re
@@ -15,7 +15,8 @@ JOB = '#!/bin/sh\necho "step 0 with token $CLAVIGER_TOKEN"\nread -r status\nexit
 
 
 def blocks(language):
-    return re.findall(f"```{language}\n(.*?)```", (ROOT / "docs/languages.md").read_text(encoding="utf-8"), re.DOTALL)
+    page = "docs/python.md" if language == "python" else "docs/languages.md"
+    return re.findall(f"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
 
 
 @pytest.fixture(scope="module")
@@ -35,7 +36,7 @@ def example(request, server, tmp_path_factory):
 
     @contextlib.contextmanager
     def start(url=server.url):
-        variables = environment(LOCKS=url, PYTHONPATH=str(PACKAGE / "src"))
+        variables = environment(LOCKS=url, CLAVIGER_URL=url, PYTHONPATH=str(PACKAGE / "src"))
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
         with subprocess.Popen(command, cwd=folder, env=variables, text=True, **pipes) as process:
             try:
@@ -92,7 +93,7 @@ def test_the_script_repeats_a_call_without_an_answer(example, client, server, pr
 
 
 def test_the_one_time_job(server, start):
-    outputs = [start(blocks("python")[1], LOCKS=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
+    outputs = [start(blocks("python")[1], CLAVIGER_URL=server.url).communicate(timeout=LIMIT)[0] for _ in range(2)]
     assert outputs == ["migrated here\n", "migrated before\n"]
 
 

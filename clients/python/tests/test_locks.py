@@ -166,6 +166,6 @@ def test_a_description_cannot_be_taken_for_a_held_lock_or_a_turn(client, name):
 
 
 def test_a_lock_names_the_lease_for_the_methods_of_other_libraries(client, name):
-    for attribute in "release", "unlock", "locked", "token":
+    for attribute in "unlock", "lost", "token":
         with pytest.raises(AttributeError, match=r"lease = lock.acquire\(\)"):
             getattr(client.lock(name), attribute)

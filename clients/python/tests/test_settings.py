@@ -14,7 +14,7 @@ from servers import LIMIT, Server, command
     ("url", "servers"),
     [
         ("http://a:1, b:2/", "a:1, b:2"),
-        (["https://a", "https://[::1]:2"], "a:443, [::1]:2"),
+        (["https://a", "https://[::1]"], "a:443, [::1]:443"),
         ('\ufeff"claviger://a,b:7654?session-ttl=15s&connect-timeout=1m 30s"\r\n', "a:3145, b:3145"),
         ("a", "a:3145"),
     ],
@@ -58,6 +58,12 @@ def test_wrong_urls(url, message):
 def test_a_wrong_argument_is_refused_by_name(client, argument, value):
     with pytest.raises((TypeError, ValueError), match=f"^{argument} "):
         client.lock(**{"name": "a", argument: value})
+
+
+def test_a_server_without_a_port_keeps_its_meaning_and_gets_a_warning():
+    with pytest.warns(UserWarning, match="a has no port in the URL, so it gets 443") as seen:
+        assert repr(claviger.connect(["https://a", "https://[::1]:2"])) == "<Client of a:443, [::1]:2>"
+    assert seen[0].filename == __file__
 
 
 def test_the_url_of_the_command_line(server, name, monkeypatch):

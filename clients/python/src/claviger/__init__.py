@@ -1,10 +1,10 @@
-"""Distributed locks, semaphores, records and one-time jobs on a Claviger server.
+"""Distributed locks, semaphores, pools, records and one-time jobs on a Claviger server.
 
     client = claviger.connect("http://localhost:3145")
     with client.lock("invoices/42") as lease:
         print(lease.token)
 
-The names in `__all__` are the API. Modules whose names begin with an underscore are internal.
+The names in `__all__` are the API, with those of `claviger.testing`. Modules whose names begin with an underscore are internal.
 """
 
 from ._client import Client, connect
@@ -22,9 +22,11 @@ from ._lease import Lease
 from ._lock import Lock
 from ._loss import LossEvent
 from ._once import Attempt, Once, Outcome
-from ._records import Record, Records
+from ._pool import Pool, PoolLease
+from ._records import Records
+from ._store import Record
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 __all__ = [
     "AccessDeniedError",
@@ -40,6 +42,8 @@ __all__ = [
     "LossEvent",
     "Once",
     "Outcome",
+    "Pool",
+    "PoolLease",
     "Record",
     "Records",
     "RejectedError",

@@ -1,10 +1,10 @@
-"""The answer of a server to one call."""
+"""One call of the HTTP API, and the answer of a server."""
 
 from __future__ import annotations
 
 import json
-from dataclasses import dataclass, field
-from functools import cached_property
+from collections.abc import Mapping
+from typing import NamedTuple
 
 from ._clock import Instant
 from ._errors import AccessDeniedError, RejectedError
@@ -14,25 +14,43 @@ NOTHING = "Nothing was changed"
 PERHAPS = "The change perhaps happened"
 
 
-@dataclass(frozen=True)
-class Answer:
-    server: Server
-    status: int
-    body: bytes = field(repr=False)
-    etag: str
-    sent: Instant
-    """The time just before this copy of the call was sent. Validity counts from it."""
-    repeated: bool
-    """Whether an earlier copy of the call may have reached a server."""
+class Call(NamedTuple):
+    method: str
+    path: str
+    body: bytes | None = None
+    headers: Mapping[str, str] = {}
+    wait: float = 0
+    """The time for which the server may keep the call waiting."""
+    secret: str = ""
+    """A part of the path that no message may show."""
+    perhaps: str = PERHAPS
+    """The end of the error's message if the call may have taken effect."""
 
-    @cached_property
+    def __repr__(self) -> str:
+        return f"<Call {self.method}>"
+
+
+class Answer:
+    __slots__ = ("_fields", "body", "etag", "repeated", "sent", "server", "status")
+
+    def __init__(self, server: Server, status: int, body: bytes, etag: str, sent: Instant, repeated: bool) -> None:
+        self.server, self.status, self.body, self.etag = server, status, body, etag
+        self.sent = sent
+        """The time just before this copy of the call was sent. Validity counts from it."""
+        self.repeated = repeated
+        """Whether an earlier copy of the call may have reached a server."""
+        self._fields: dict[str, object] | None = None
+
+    @property
     def fields(self) -> dict[str, object]:
         """The JSON object in the body. It is empty for any other body."""
-        try:
-            document = json.loads(self.body)
-        except (ValueError, RecursionError):
-            return {}
-        return document if isinstance(document, dict) else {}
+        if self._fields is None:
+            try:
+                document = json.loads(self.body.decode())
+            except (ValueError, RecursionError):
+                document = None
+            self._fields = document if isinstance(document, dict) else {}
+        return self._fields
 
     def text(self, name: str) -> str:
         value = self.fields.get(name)
@@ -47,14 +65,14 @@ class Answer:
     def reason(self) -> str:
         if self.code:
             return self.text("message").rstrip(".") or self.code
-        return f"HTTP status {self.status}"
+        return self.text("error").rstrip(".") or f"HTTP status {self.status}"
 
     def refusal(self, failed: str, *, changes: bool = False) -> RejectedError:
         """Returns the error for an answer that the caller does not expect. `failed` begins its message."""
         kind = AccessDeniedError if self.status in (401, 403) else RejectedError
         if self.status == 401:
             cause = f"{self.server} needs the right password. Pass password_file=, or set CLAVIGER_PASSWORD_FILE"
-        elif self.code:
+        elif self.code or (self.status == 403 and self.text("error")):
             cause = self.reason
         elif 300 <= self.status < 400:
             cause = f"{self.server} redirects the call, and the client follows no redirect. Use the final URL"

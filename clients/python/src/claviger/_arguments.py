@@ -6,6 +6,8 @@ import datetime
 import math
 from typing import Union
 
+MAX_NAME_LENGTH = 65_536
+
 Duration = Union[float, datetime.timedelta]
 """A number of seconds, or a timedelta."""
 

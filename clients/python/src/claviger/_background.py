@@ -1,86 +1,241 @@
-"""Runs calls in threads of their own, and lets threads and coroutines wait for them.
+"""The threads that do all work of the package in one process.
 
-Each call has its own thread, so that waiting calls never use up an executor.
+A thread of the application only submits a job, and waits for a `Pending`. It takes no mutex and uses no socket. That
+has three effects:
+
+* No interrupt or cancellation can stop a step halfway, because signal handlers run only in the main thread.
+* No call continues in a forked child, because the workers are threads of the operating system, which a fork ends.
+* A signal handler or a finalizer can call the package at any moment.
+
+A job must not block, unless it runs in a `Lane`. The lanes limit the threads and connections, and keep one kind of call
+from delaying another.
 """
 
 from __future__ import annotations
 
-import asyncio
+import _queue
+import collections
 import contextlib
+import functools
+import heapq
+import itertools
 import logging
 import math
-import threading
-import time
+import os
+import sys
 from collections.abc import Callable
-from typing import Generic, TypeVar
 
-T = TypeVar("T")
+from . import _native
+from ._clock import steady
+from ._errors import RejectedError
+
+Job = Callable[[], object]
 
 log = logging.getLogger("claviger")
 
-# On Windows, and if another thread gets the signal, Ctrl-C takes effect only when a wait ends.
-_SLICE = 0.25
+# Python 3.12 starts no thread once the main thread has ended, so a few are started early and kept.
+STARTS_EARLY = sys.version_info[:2] == (3, 12)
+_KEPT_THREADS = 6 if STARTS_EARLY else 2
+_IDLE_SECONDS = 30.0
+# A wait stands still while the machine is suspended, so the clock is read at least this often.
+_MAX_SLEEP = 0.5
 
 
-class Pending(Generic[T]):
-    """The future result of a call. Unlike a Future, it forgets a coroutine that has stopped waiting."""
+class Timer:
+    """A job that is submitted later."""
+
+    __slots__ = ("job",)
+
+    def __init__(self, job: Job) -> None:
+        self.job: Job | None = job
+
+    def cancel(self) -> None:
+        self.job = None
+
+
+class Workers:
+    """A pool that always has a thread which does not block. Only `submit` and `warn` are for the application's threads."""
 
     def __init__(self) -> None:
-        self._done = threading.Event()
-        self._wakers: set[Callable[[], object]] = set()
-        self._value: T
-        self._failure: BaseException | None = None
+        self.pid = os.getpid()
+        self._jobs: _queue.SimpleQueue[Job] = _queue.SimpleQueue()
+        self.submit = self._jobs.put
+        """Takes a job. It is one call of C code, so an interrupt comes before it or after it."""
+        self.mutex = _native.mutex()
+        self.is_started = False
+        self.has_no_threads = False
+        """Whether the interpreter exits and starts no thread. Callers then run the jobs while they wait."""
+        self._ids: set[int] = set()
+        self._threads = self._blocked = 0
+        self._timers: list[tuple[float, int, Timer]] = []
+        self._numbers = itertools.count()
+        self._purge_at = 64
+        self._wakes_at = math.inf
+        self._bell = _native.mutex()
+        self._log = Lane(self, 1)
 
-    def run(self, call: Callable[[], T]) -> None:
-        """Makes the call in this thread, and keeps its result or its exception."""
+    @property
+    def inherited(self) -> bool:
+        """Whether this is a copy in a forked child. It has no threads, and its mutexes may be taken forever."""
+        return os.getpid() != self.pid
+
+    def is_own_thread(self) -> bool:
+        return _native.thread_id() in self._ids
+
+    def start(self) -> None:
+        """Starts the threads. A repetition after an interrupt adds only an idle thread."""
         try:
-            self._value = call()
-        except BaseException as failure:
-            self._failure = failure
-        self._done.set()
-        for wake in self._wakers.copy():
-            with contextlib.suppress(RuntimeError):  # The event loop is closed.
-                wake()
+            if not self._threads:
+                _native.start_thread(self._keep_time, ())
+            for _ in range(_KEPT_THREADS):
+                _native.start_thread(self._work, ())
+                self._threads += 1
+        except RuntimeError as failure:
+            if not self._threads and "shutdown" not in str(failure):
+                raise RejectedError(
+                    "cannot start a thread for the client. Raise the limit of processes. Nothing was changed"
+                ) from None
+            self.has_no_threads = not self._threads
+        self.is_started = True
 
-    def wait(self, timeout: float = math.inf) -> bool:
-        """Returns whether the call has ended within the timeout."""
-        deadline = time.monotonic() + timeout
-        while not self._done.wait(min(_SLICE, max(0, deadline - time.monotonic()))):
-            if time.monotonic() >= deadline:
+    def warn(self, message: str, *arguments: object) -> None:
+        """Logs a warning. A slow handler delays only other warnings."""
+        self._log.submit(functools.partial(log.warning, message, *arguments))
+
+    def after(self, seconds: float, job: Job) -> Timer:
+        timer, due = Timer(job), steady() + seconds
+        with self.mutex:
+            if len(self._timers) >= self._purge_at:
+                self._timers = sorted(entry for entry in self._timers if entry[2].job is not None)
+                self._purge_at = 2 * len(self._timers) + 64
+            heapq.heappush(self._timers, (due, next(self._numbers), timer))
+            if due < self._wakes_at:
+                self._wakes_at = due
+                if self._bell.locked():
+                    self._bell.release()
+        return timer
+
+    def run_due_jobs(self) -> None:
+        """Does the work of the threads, if there are none."""
+        self._submit_due()
+        with contextlib.suppress(_queue.Empty):
+            while True:
+                _run(self._jobs.get_nowait())
+
+    def begin_blocking(self) -> bool:
+        """Counts a thread as blocked, under the mutex. Returns whether another thread is free."""
+        self._blocked += 1
+        if self._blocked >= self._threads:
+            try:
+                _native.start_thread(self._work, ())
+            except RuntimeError:
                 return False
+            self._threads += 1
         return True
 
-    async def wait_async(self, timeout: float = math.inf) -> bool:
-        loop = asyncio.get_running_loop()
-        woken = asyncio.Event()
+    def end_blocking(self) -> None:
+        self._blocked -= 1
 
-        def wake() -> None:
-            loop.call_soon_threadsafe(woken.set)
+    def _work(self) -> None:
+        self._ids.add(_native.thread_id())
+        while True:
+            try:
+                _run(self._jobs.get(timeout=_IDLE_SECONDS))
+            except _queue.Empty:
+                with self.mutex:
+                    if self._threads - self._blocked > _KEPT_THREADS:
+                        self._threads -= 1
+                        self._ids.discard(_native.thread_id())
+                        return
 
-        timer = None if timeout == math.inf else loop.call_later(timeout, woken.set)
-        self._wakers.add(wake)
-        try:
-            if not self._done.is_set():
-                await woken.wait()
-        finally:
-            self._wakers.discard(wake)
-            if timer is not None:
-                timer.cancel()
-        return self._done.is_set()
+    def _keep_time(self) -> None:
+        self._ids.add(_native.thread_id())
+        while True:
+            seconds = self._submit_due()
+            self._bell.acquire(timeout=_IDLE_SECONDS if seconds == math.inf else min(seconds, _MAX_SLEEP))
 
-    def result(self) -> T:
-        self.wait()
-        if self._failure is not None:
-            raise self._failure
-        return self._value
-
-    async def result_async(self) -> T:
-        await self.wait_async()
-        return self.result()
+    def _submit_due(self) -> float:
+        """Returns the seconds until the next timer."""
+        now = steady()
+        with self.mutex:
+            while self._timers and (self._timers[0][0] <= now or self._timers[0][2].job is None):
+                job = heapq.heappop(self._timers)[2].job
+                if job is not None:
+                    self.submit(job)
+            self._wakes_at = self._timers[0][0] if self._timers else math.inf
+            return self._wakes_at - now
 
 
-def start(name: str, call: Callable[[], T]) -> Pending[T]:
-    """Starts a call in a thread that does not keep the interpreter alive."""
-    pending: Pending[T] = Pending()
-    threading.Thread(target=pending.run, args=(call,), name=f"claviger-{name}", daemon=True).start()
-    return pending
+class Lane:
+    """Runs jobs that block: a limited number at a time, and the others in order."""
+
+    def __init__(self, workers: Workers, limit: int) -> None:
+        self._workers = workers
+        self._free = limit
+        self._queue: collections.deque[Job] = collections.deque()
+
+    def submit(self, job: Job) -> None:
+        """Takes a job from any thread."""
+        self._workers.submit(functools.partial(self.run, job))
+
+    def run(self, job: Job) -> None:
+        """Like `submit`, but saves a change of threads. Only for the last step of a job outside of a lane."""
+        with self._workers.mutex:
+            if not self._free:
+                self._queue.append(job)
+                return
+            self._free -= 1
+            self._workers.begin_blocking()
+        self._drain(job)
+
+    def offer(self, job: Job) -> bool:
+        """Starts a job only if that is possible now, and leaves a thread for other jobs. Only for workers."""
+        with self._workers.mutex:
+            if not self._free:
+                return False
+            if not self._workers.begin_blocking():
+                self._workers.end_blocking()
+                return False
+            self._free -= 1
+        self._workers.submit(functools.partial(self._drain, job))
+        return True
+
+    def _drain(self, job: Job) -> None:
+        while True:
+            _run(job)
+            with self._workers.mutex:
+                if not self._queue:
+                    self._free += 1
+                    self._workers.end_blocking()
+                    return
+                job = self._queue.popleft()
+
+
+def _run(job: Job) -> None:
+    try:
+        job()
+    except Exception:
+        log.exception("a job of the client has failed with an internal error")
+
+
+_by_pid: dict[int, Workers] = {}
+
+
+def workers() -> Workers:
+    """Returns the workers of this process."""
+    pid = os.getpid()
+    found = _by_pid.get(pid) or _by_pid.setdefault(pid, Workers())
+    if not found.is_started:
+        found.start()
+    return found
+
+
+def _after_fork() -> None:
+    # A later descendant can get the id of an ancestor that has ended.
+    for each in _by_pid.values():
+        each.pid = -1
+    _by_pid.clear()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 import datetime
 import ssl
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Literal
 
-from . import _arguments, _background, _runs, _settings
-from ._arguments import Duration
+from . import _arguments, _background, _mistakes, _runs, _settings
+from ._arguments import MAX_NAME_LENGTH, Duration
 from ._lease import Lease, check_callback
 from ._lock import Lock
 from ._once import DEFAULT_ATTEMPTS, Once
-from ._process import Shares
+from ._pool import Pool, PoolLease
+from ._process import RELEASE_TIMEOUT, Shares
 from ._records import Records
 from ._request import Terms
 from ._values import FileName
 
 DEFAULT_TTL = 30.0
 MAX_TTL = 604_800
-MAX_NAME_LENGTH = 65_536
 _MAX_CAPACITY = 2**31 - 2
 
 
@@ -57,7 +57,10 @@ def connect(
         "connect_timeout": connect_timeout,
         "reconnect_timeout": reconnect_timeout,
     }
-    return Client(Shares(_settings.read(url, arguments)))
+    settings = _settings.read(url, arguments)
+    if _background.STARTS_EARLY:
+        _background.workers()
+    return Client(Shares(settings))
 
 
 class Client:
@@ -94,16 +97,26 @@ class Client:
         actor: the name of the job. The server refuses a request that would deadlock with other named jobs.
         on_lost: a callback, as for `Lease.on_lost`.
         """
-        more = _kind(capacity, permits, mode)
-        if minimum := _arguments.seconds("at_least", at_least, 0, MAX_TTL):
-            more["at_least_seconds"] = round(minimum, 3)
-        if actor is not None:
-            more["actor"] = _arguments.text("actor", actor, _settings.MAX_LABEL_LENGTH)
-        if on_lost is not None:
-            check_callback(on_lost)
-        name = _arguments.text("name", name, MAX_NAME_LENGTH)
-        terms = Terms(name, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more)
+        terms = _terms(name, ttl, at_least, actor, on_lost, _kind(capacity, permits, mode))
         return Lock(self._shares, terms, _arguments.timeout(timeout), on_lost)
+
+    def pool(
+        self,
+        name: str,
+        items: Iterable[str],
+        *,
+        timeout: Duration | None = None,
+        ttl: Duration = DEFAULT_TTL,
+        at_least: Duration = 0,
+        actor: str | None = None,
+        on_lost: Callable[[PoolLease], object] | None = None,
+    ) -> Pool:
+        """Describes a pool of up to 256 items, such as GPUs. Each holder gets the first free one, as `lease.item`.
+
+        While the pool is in use, all callers must name the same items. The other arguments are those of `lock`.
+        """
+        terms = _terms(name, ttl, at_least, actor, on_lost, {})
+        return Pool(self._shares, terms, _arguments.timeout(timeout), on_lost, items)
 
     def once(
         self,
@@ -119,7 +132,9 @@ class Client:
         `timeout` and `ttl` are those of the job's lock, which has the job's name.
         """
         key = _arguments.text("key", key, MAX_NAME_LENGTH)
-        return Once(self.lock(name, timeout=timeout, ttl=ttl), self.records, lambda: key, None, attempts)
+        job = Once(self.lock(name, timeout=timeout, ttl=ttl), self._shares, lambda: key, None, attempts)
+        _mistakes.check_key(name, key)
+        return job
 
     def once_per(
         self,
@@ -131,7 +146,7 @@ class Client:
         timeout: Duration | None = None,
         ttl: Duration = DEFAULT_TTL,
     ) -> Once:
-        """Like `once`, with the current period as the key. Hours are in UTC, the rest in `zone` or the host's."""
+        """Like `once`, with the current period as the key. Hours are in UTC, the rest in `zone` or the process's."""
         unit = _arguments.text("period", period, MAX_NAME_LENGTH).strip().lower()
         if unit not in _runs.RETENTIONS:
             raise ValueError(f"period must be hour, day, week or month, but it is {period!r}")
@@ -139,16 +154,21 @@ class Client:
             raise TypeError(f"zone must be a tzinfo such as ZoneInfo('Europe/Paris'), not {type(zone).__name__}")
 
         def key() -> str:
-            return _runs.period_key(unit, datetime.datetime.now(datetime.timezone.utc).astimezone(zone))
+            if zone is None and unit != "hour":
+                _mistakes.check_zone(name)
+            now = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self._shares.skipped())
+            return _runs.period_key(unit, now.astimezone(zone))
 
-        return Once(self.lock(name, timeout=timeout, ttl=ttl), self.records, key, _runs.RETENTIONS[unit], attempts)
+        return Once(self.lock(name, timeout=timeout, ttl=ttl), self._shares, key, _runs.RETENTIONS[unit], attempts)
 
     def close(self) -> None:
         """Withdraws this process's requests and releases its locks, whose holders see a loss. Blocks for at most 5 s.
 
         The exit of the interpreter does the same. A second call does nothing.
         """
-        self._shares.close()
+        closing = self._shares.close()
+        if closing is not None:
+            closing.wait(RELEASE_TIMEOUT)
 
     def __enter__(self) -> Client:
         return self
@@ -160,13 +180,28 @@ class Client:
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        await _background.start("close", self.close).result_async()
+        closing = self._shares.close()
+        if closing is not None:
+            await closing.wait_async(RELEASE_TIMEOUT)
 
     def __reduce__(self) -> str:
         raise TypeError("a Client cannot be copied or pickled. Call claviger.connect() in the other process")
 
     def __repr__(self) -> str:
         return f"<Client of {', '.join(map(str, self._shares.settings.servers))}>"
+
+
+def _terms(
+    name: object, ttl: object, at_least: object, actor: object, on_lost: object, more: dict[str, object]
+) -> Terms:
+    if minimum := _arguments.seconds("at_least", at_least, 0, MAX_TTL):
+        more["at_least_seconds"] = round(minimum, 3)
+    if actor is not None:
+        more["actor"] = _arguments.text("actor", actor, _settings.MAX_LABEL_LENGTH)
+    if on_lost is not None:
+        check_callback(on_lost)
+    checked = _arguments.text("name", name, MAX_NAME_LENGTH)
+    return Terms(checked, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more)
 
 
 def _kind(capacity: object, permits: object, mode: object) -> dict[str, object]:

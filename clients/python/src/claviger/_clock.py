@@ -1,4 +1,4 @@
-"""Measures elapsed time, also over a suspension of the machine."""
+"""Measures elapsed time, also over a suspension of the machine, and while a test has frozen the clocks."""
 
 from __future__ import annotations
 
@@ -7,11 +7,35 @@ import time
 from typing import NamedTuple
 
 
-def _steady() -> float:
+def _unfrozen(name: str) -> float:
+    """Reads a clock of the module `time` as it is without freezegun."""
+    read = getattr(time, name)
+    if getattr(read, "__module__", None) == "freezegun.api":
+        read = getattr(sys.modules["freezegun.api"], "real_" + name)
+    return float(read())
+
+
+def steady() -> float:
+    """Returns the seconds of a monotonic clock."""
     if sys.platform == "linux":
         return time.clock_gettime(time.CLOCK_BOOTTIME)
     else:
-        return time.monotonic()
+        return _unfrozen("monotonic")
+
+
+def _wall() -> float:
+    hatch = getattr(sys.modules.get("time_machine"), "escape_hatch", None)
+    if hatch is None:
+        return _unfrozen("time")
+    while True:  # Another thread can begin or end a travel at any moment.
+        try:
+            if hatch.is_travelling():
+                return float(hatch.time.time())
+        except (ValueError, RuntimeError):
+            continue
+        now = _unfrozen("time")
+        if not hatch.is_travelling():
+            return now
 
 
 class Instant(NamedTuple):
@@ -22,8 +46,8 @@ class Instant(NamedTuple):
 
     @staticmethod
     def now() -> Instant:
-        return Instant(_steady(), time.time())
+        return Instant(steady(), _wall())
 
     def elapsed(self) -> float:
         """Returns the larger result of the two clocks, because a monotonic clock may stop with its machine (S7)."""
-        return max(_steady() - self.steady, time.time() - self.wall)
+        return max(steady() - self.steady, _wall() - self.wall)

@@ -6,93 +6,134 @@ neither a password nor the id of a request can reach another host.
 
 from __future__ import annotations
 
-import contextlib
+import base64
+import collections
 import http.client
-import os
-import selectors
-import ssl
-import threading
-import time
+from typing import Protocol
 
+from ._answer import Answer, Call
+from ._clock import Instant, steady
+from ._settings import Settings
+from ._sockets import Socket
 from ._url import Server
 
-_MAX_IDLE = 8
+SHORT_WAIT = 0.001
+"""The wait of a call that only takes or keeps a place in the queue."""
+
+_MAX_IDLE = 16
 # Below the time after which the server closes an idle connection.
-_MAX_IDLE_SECONDS = 20.0
+_MAX_IDLE_SECONDS = 25.0
+_MAX_BODY_BYTES = 4 << 20
+
+
+class BrokenExchange(Exception):
+    """A call has no answer."""
+
+    def __init__(self, cause: Exception, *, sent: bool) -> None:
+        super().__init__()
+        self.cause, self.sent = cause, sent
+
+
+class Network(Protocol):
+    """The way to the servers. `claviger.testing` has one without sockets."""
+
+    def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
+        """Sends a call once. Raises BrokenExchange."""
+
+    def close(self) -> None: ...
+
+    def forget_after_fork(self) -> None: ...
+
+
+class _Connection:
+    def __init__(self, server: Server, has_tls: bool) -> None:
+        self.socket = Socket()
+        self.http = http.client.HTTPConnection(server.host, server.port)
+        self.http.default_port = 443 if has_tls else 80
+        self.http.sock = self.socket
+        self.idle_since = 0.0
 
 
 class Connections:
     """Lends each connection to one call at a time. Thread-safe."""
 
-    def __init__(self, tls: ssl.SSLContext | None) -> None:
-        self._tls = tls
-        self._mutex = threading.RLock()
-        self._idle: dict[Server, list[tuple[http.client.HTTPConnection, float]]] = {}
-        self._open: set[http.client.HTTPConnection] = set()
+    def __init__(self, settings: Settings) -> None:
+        self._tls = settings.tls
+        self._idle: dict[Server, collections.deque[_Connection]] = {
+            server: collections.deque() for server in settings.servers
+        }
+        self._open: set[_Connection] = set()
         self._closed = False
+        self._headers = {"User-Agent": "claviger-python"}
+        if settings.password is not None:
+            self._headers["Authorization"] = "Basic " + base64.b64encode(f":{settings.password}".encode()).decode()
 
-    def take(self, server: Server, timeout: float) -> http.client.HTTPConnection:
-        """Returns an open connection with a timeout. After an OSError, the server has received nothing."""
-        connection = self._reused(server)
-        if connection is None:
-            if self._tls is None:
-                connection = http.client.HTTPConnection(server.host, server.port, timeout=timeout)
-            else:
-                connection = http.client.HTTPSConnection(server.host, server.port, timeout=timeout, context=self._tls)
-            self._open.add(connection)
-            try:
-                connection.connect()
-            except BaseException:
-                self.discard(connection)
+    def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
+        idle, sent = self._idle[server], None
+        # A waiting call leaves the last connection to renewals, in case the process cannot open another.
+        connection = self._reused(idle, leave=1 if call.wait > SHORT_WAIT else 0)
+        try:
+            if connection is None:
+                connection = _Connection(server, self._tls is not None)
+                self._open.add(connection)
+                connection.socket.connect(server, self._tls, timeout)
+            sent = Instant.now()
+            path = f"{server.path}/api/v1/{call.path}"
+            connection.http.request(call.method, path, call.body, {**self._headers, **call.headers})
+            connection.socket.flush(timeout + call.wait)
+            with connection.http.getresponse() as response:
+                body = response.read(_MAX_BODY_BYTES)
+                if response.length or response.read(1):
+                    raise http.client.IncompleteRead(b"")
+        except BaseException as failure:
+            if connection is not None:
+                self._discard(connection)
+            if not isinstance(failure, (OSError, http.client.HTTPException)):
                 raise
-        connection.sock.settimeout(timeout)
-        return connection
-
-    def give_back(self, server: Server, connection: http.client.HTTPConnection) -> None:
-        with self._mutex:
-            idle = self._idle.setdefault(server, [])
-            if connection.sock is not None and not self._closed and len(idle) < _MAX_IDLE:
-                idle.append((connection, time.monotonic()))
-                return
-        self.discard(connection)
-
-    def discard(self, connection: http.client.HTTPConnection) -> None:
-        connection.close()
-        self._open.discard(connection)
-
-    def discard_idle(self, server: Server) -> None:
-        with self._mutex:
-            idle = self._idle.pop(server, [])
-        for connection, _ in idle:
-            self.discard(connection)
+            if sent is not None:
+                self._discard_all(idle)
+            raise BrokenExchange(failure, sent=sent is not None) from None
+        if connection.http.sock is None or len(idle) >= _MAX_IDLE:
+            self._discard(connection)
+        else:
+            connection.idle_since = steady()
+            idle.append(connection)
+            if self._closed:
+                self._discard_all(idle)
+        if call.secret:
+            body = body.replace(call.secret.encode(), b"ID")
+        etag = "" if call.secret else response.getheader("ETag", "")
+        return Answer(server, response.status, body, etag, sent, repeated)
 
     def close(self) -> None:
         """Closes the idle connections now, and each other one after its call."""
-        with self._mutex:
-            self._closed = True
-            servers = list(self._idle)
-        for server in servers:
-            self.discard_idle(server)
+        self._closed = True
+        for idle in self._idle.values():
+            self._discard_all(idle)
 
     def forget_after_fork(self) -> None:
-        """Closes the child's copies of the sockets. It takes no mutex, which the parent may have held."""
+        """Closes the child's copies of the sockets."""
         for connection in self._open:
-            if connection.sock is not None:
-                with contextlib.suppress(OSError):
-                    os.close(connection.sock.detach())
+            connection.socket.disconnect()
 
-    def _reused(self, server: Server) -> http.client.HTTPConnection | None:
-        while True:
-            with self._mutex:
-                if not self._idle.get(server):
-                    return None
-                connection, since = self._idle[server].pop()
-            if time.monotonic() - since < _MAX_IDLE_SECONDS and not _was_closed(connection):
+    def _reused(self, idle: collections.deque[_Connection], leave: int) -> _Connection | None:
+        while len(idle) > leave:
+            try:
+                connection = idle.popleft() if leave else idle.pop()
+            except IndexError:
+                break
+            if steady() - connection.idle_since < _MAX_IDLE_SECONDS and connection.socket.is_quiet():
                 return connection
-            self.discard(connection)
+            self._discard(connection)
+        return None
 
+    def _discard_all(self, idle: collections.deque[_Connection]) -> None:
+        try:
+            while True:
+                self._discard(idle.pop())
+        except IndexError:
+            pass
 
-def _was_closed(connection: http.client.HTTPConnection) -> bool:
-    with selectors.DefaultSelector() as selector:
-        selector.register(connection.sock, selectors.EVENT_READ)
-        return bool(selector.select(0))
+    def _discard(self, connection: _Connection) -> None:
+        connection.socket.disconnect()
+        self._open.discard(connection)

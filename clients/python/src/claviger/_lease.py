@@ -3,13 +3,33 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable
+import weakref
+from collections.abc import Awaitable, Callable
 from types import TracebackType
+from typing import TYPE_CHECKING
 
-from ._errors import LockLostError
+from ._blocks import Block, Exit
+from ._claim import Claim
+from ._errors import LockLostError, RejectedError
 from ._loss import LossEvent
 from ._process import RELEASE_TIMEOUT
-from ._request import Grant, Request
+
+
+def _prepare(lease: Lease, block: Block) -> None:
+    block.lease, block.claim = lease, lease._claim
+
+
+def _exit(block: Block | None, lease: Lease, /, kind: object, failure: BaseException | None, trace: object) -> None:
+    begin_release(lease._claim, block)
+    wait_for_end(lease._claim)
+    report(lease._claim, failure)
+
+
+def _exit_async(
+    block: Block | None, lease: Lease, /, kind: object, failure: BaseException | None, trace: object
+) -> Awaitable[None]:
+    begin_release(lease._claim, block)
+    return finish_async([lease._claim], [lease._claim], failure)
 
 
 class Lease:
@@ -21,24 +41,22 @@ class Lease:
     In a forked child, the lease counts as lost, and releasing it does nothing.
     """
 
-    def __init__(self, request: Request, grant: Grant) -> None:
-        self._request = request
-        self._grant = grant
-        self._released = False
+    def __init__(self, claim: Claim) -> None:
+        self._claim = claim
 
     @property
     def name(self) -> str:
-        return self._request.name
+        return self._claim.name
 
     @property
     def token(self) -> int:
         """The fencing token. It is greater than that of every earlier grant of the name."""
-        return self._grant.token
+        return self._claim.token
 
     @property
     def remaining(self) -> float:
         """The seconds for which the lock is certainly held, even without a renewal. 0 after a loss or a release."""
-        return self._grant.validity.remaining()
+        return self._claim.validity.remaining()
 
     @property
     def valid(self) -> bool:
@@ -48,17 +66,18 @@ class Lease:
     @property
     def lost(self) -> LossEvent:
         """The loss as an event: `if lease.lost`, `lease.lost.wait(5)` or `await lease.lost`."""
-        return LossEvent(self._grant.validity)
+        return LossEvent(self._claim.validity)
 
     def check(self) -> None:
         """Raises LockLostError unless the lock is held."""
-        if not self.valid:
-            raise self._error(self._grant.validity.loss() or "it was released")
+        check(self._claim)
 
     def on_lost(self, callback: Callable[[Lease], object]) -> None:
         """Calls `callback(lease)` once if the lock is lost: in a thread of the client, or now if it is lost."""
         check_callback(callback)
-        self._grant.validity.on_loss(lambda: callback(self))
+        # The client must not keep the lease alive, or it could not tell that the application has forgotten it.
+        lease, kind, claim = weakref.ref(self), type(self), self._claim
+        claim.validity.on_loss(lambda: callback(lease() or kind(claim)))
 
     def release(self) -> None:
         """Releases the lock. A second call does nothing.
@@ -66,51 +85,99 @@ class Lease:
         It blocks for at most 5 s. Without an answer by then, the client goes on in the background, and the lock ends
         with its ttl at the latest. Raises LockLostError if the lock was lost before.
         """
-        if not self._released:
-            self.__exit__(None, None, None)
+        self._claim.submit(self._claim.end)
+        if not self._claim.is_released:
+            self._claim.is_released = True
+            wait_for_end(self._claim)
+            report(self._claim, None)
 
     async def release_async(self) -> None:
         """Like `release`, for a coroutine. Cancelling it does not stop the release."""
-        if not self._released:
-            await self.__aexit__(None, None, None)
+        self._claim.submit(self._claim.end)
+        if not self._claim.is_released:
+            self._claim.is_released = True
+            await finish_async([self._claim], [self._claim], None)
 
     def __enter__(self) -> Lease:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, failure: BaseException | None, _: TracebackType | None
-    ) -> None:
-        if not self._grant.validity.inherited:
-            self._request.end().wait(RELEASE_TIMEOUT)
-            self._report(failure)
-
     async def __aenter__(self) -> Lease:
         return self
 
-    async def __aexit__(
-        self, kind: type[BaseException] | None, failure: BaseException | None, _: TracebackType | None
-    ) -> None:
-        if not self._grant.validity.inherited:
-            ending = self._request.end()
-            if kind is not GeneratorExit:
-                await ending.wait_async(RELEASE_TIMEOUT)
-            self._report(failure)
+    if TYPE_CHECKING:
 
-    def _report(self, failure: BaseException | None) -> None:
-        self._released = True
-        cause = self._grant.validity.loss()
-        if cause is not None and failure is None:
-            raise self._error(cause)
+        def __exit__(
+            self, kind: type[BaseException] | None, failure: BaseException | None, trace: TracebackType | None
+        ) -> None: ...
 
-    def _error(self, cause: str) -> LockLostError:
-        return LockLostError(f"lost the lock {self.name!r} with the token {self.token}: {cause}")
+        async def __aexit__(
+            self, kind: type[BaseException] | None, failure: BaseException | None, trace: TracebackType | None
+        ) -> None: ...
+
+    else:
+        __exit__ = Exit(_exit, _prepare)
+        __aexit__ = Exit(_exit_async, _prepare)
 
     def __reduce__(self) -> str:
-        raise TypeError("a Lease belongs to its process, and cannot be copied or pickled. Pass lease.token instead")
+        raise TypeError(
+            "a Lease belongs to its process, and cannot be copied or pickled."
+            " Pass (lease.name, lease.token) instead, which guard= accepts"
+        )
 
     def __repr__(self) -> str:
         state = "held" if self.valid else "lost" if self.lost else "released"
         return f"<Lease {self.name!r}, token {self.token}, {state}>"
+
+
+def begin_release(claim: Claim, block: Block | None) -> None:
+    claim.submit(claim.end)
+    if block is not None:
+        block.alarm = None
+
+
+def wait_for_end(claim: Claim) -> None:
+    # The garbage collector can end a block in a worker, which must not wait for other workers.
+    if not claim.workers.is_own_thread():
+        try:
+            claim.ended.wait(RELEASE_TIMEOUT)
+        except RejectedError:
+            if not claim.workers.inherited:
+                raise
+
+
+async def wait_for_end_async(claim: Claim) -> None:
+    try:
+        await claim.ended.wait_async(RELEASE_TIMEOUT)
+    except RejectedError:
+        if not claim.workers.inherited:
+            raise
+
+
+async def finish_async(ending: list[Claim], reported: list[Claim], failure: BaseException | None) -> None:
+    if not isinstance(failure, GeneratorExit):
+        for claim in ending:
+            if not claim.workers.inherited:
+                await wait_for_end_async(claim)
+    for claim in reported:
+        report(claim, failure)
+
+
+def report(claim: Claim, failure: BaseException | None) -> None:
+    """Raises a loss at the end of a block. For a one-time job, the record decides instead."""
+    claim.is_released = True
+    if failure is None and claim.epilogue is None and not claim.workers.inherited:
+        cause = claim.validity.loss()
+        if cause is not None:
+            raise _lost(claim, cause)
+
+
+def check(claim: Claim) -> None:
+    if claim.validity.remaining() == 0:
+        raise _lost(claim, claim.validity.loss() or "it was released")
+
+
+def _lost(claim: Claim, cause: str) -> LockLostError:
+    return LockLostError(f"lost the lock {claim.name!r} with the token {claim.token}: {cause}")
 
 
 def check_callback(callback: object) -> None:

@@ -2,131 +2,294 @@
 
 from __future__ import annotations
 
-import asyncio
-import threading
-from collections.abc import Callable
-from types import TracebackType
-from typing import TYPE_CHECKING, NoReturn
+import copy
+import sys
+import weakref
+from collections.abc import Awaitable, Callable, Coroutine
+from types import FrameType, TracebackType
+from typing import TYPE_CHECKING, Any, Generic, Literal, NoReturn, TypeVar, cast, overload
 
-from . import _background
-from ._errors import ClavigerError, LockBusyError, LockLostError
+from . import _arguments, _decorators, _lease, _records
+from ._arguments import Duration
+from ._background import log
+from ._blocks import Block, Exit, LooseBlocks, fetched_block
+from ._claim import Claim, Epilogue
+from ._errors import LockBusyError, UnavailableError
+from ._holders import Holders
 from ._lease import Lease
-from ._process import RELEASE_TIMEOUT, Shares
-from ._request import Grant, Request, Terms
+from ._process import Share, Shares
+from ._request import TRY_SECONDS, Request, Terms
+
+if TYPE_CHECKING:
+    from typing import ParamSpec
+
+    P = ParamSpec("P")
+
+T = TypeVar("T")
+L = TypeVar("L", bound=Lease)
+F = TypeVar("F", bound=Callable[..., Any])
+S = TypeVar("S", bound="Lockable[Any]")
 
 
-class Lock:
-    """The description of a lock, from `Client.lock`. It holds nothing until it is entered or acquired.
+def _exit(
+    block: Block | None, lock: Lockable[Any], /, kind: object, failure: BaseException | None, trace: object
+) -> None:
+    ending, reported = lock._leave(block, sys._getframe(1))
+    for claim in ending:
+        _lease.wait_for_end(claim)
+    for claim in reported:
+        _lease.report(claim, failure)
 
-    `with lock as lease` and `async with lock as lease` hold the lock for the block. Each use is a request of its own,
-    so threads and tasks can share a Lock, and it is not reentrant.
+
+def _exit_async(
+    block: Block | None, lock: Lockable[Any], /, kind: object, failure: BaseException | None, trace: object
+) -> Awaitable[None]:
+    # The release begins before the first `await`, which a cancel scope would cancel.
+    return _lease.finish_async(*lock._leave(block, sys._getframe(1)), failure)
+
+
+class Lockable(Generic[L]):
+    """The ways to hold a lock or an item of a pool.
+
+    Each method that takes it has one `try` from the submission of the request to its own return. The handler's first
+    step is the submission of the withdrawal, so a second interrupt finds that done.
     """
 
-    def __init__(self, shares: Shares, terms: Terms, timeout: float, on_lost: Callable[[Lease], object] | None) -> None:
+    def __init__(self, shares: Shares, terms: Terms, timeout: float, on_lost: Callable[[Any], object] | None) -> None:
         self._shares = shares
         self._terms = terms
         self._timeout = timeout
         self._on_lost = on_lost
-        self._blocks: list[tuple[object, Lease]] = []
+        self._epilogue: Epilogue | None = None
+        self._loose = LooseBlocks()
+        self._holders = Holders()
 
     @property
     def name(self) -> str:
         return self._terms.name
 
-    def acquire(self) -> Lease:
+    @overload
+    def acquire(self, blocking: Literal[True] = True, *, timeout: Duration | None = None) -> L: ...
+
+    @overload
+    def acquire(self, blocking: bool, *, timeout: Duration | None = None) -> L | None: ...
+
+    def acquire(self, blocking: bool = True, *, timeout: Duration | None = None) -> L | None:
         """Blocks until the lock is held. KeyboardInterrupt, like any exception, withdraws the request.
 
-        Raises LockBusyError after the lock's timeout, UnavailableError or RejectedError.
+        With `blocking=False`, it is `try_acquire`. Otherwise it raises LockBusyError after `timeout`, which is by
+        default that of the lock. It also raises UnavailableError and RejectedError.
         """
-        return self._acquire(self._timeout)
-
-    def try_acquire(self) -> Lease | None:
-        """Returns None if the lock is taken, without waiting."""
+        claim = self._claim_for(blocking, timeout)
         try:
-            return self._acquire(0)
-        except LockBusyError:
-            return None
-
-    async def acquire_async(self) -> Lease:
-        """Like `acquire`, for a coroutine. Cancelling it withdraws the request."""
-        return await self._acquire_async(self._timeout)
-
-    async def try_acquire_async(self) -> Lease | None:
-        """Like `try_acquire`, for a coroutine."""
-        try:
-            return await self._acquire_async(0)
-        except LockBusyError:
-            return None
-
-    def _acquire(self, timeout: float) -> Lease:
-        request = self._shares.current().new_request(self._terms)
-        try:
-            return self._lease(request, _background.start("acquire", lambda: request.acquire(timeout)).result())
-        except ClavigerError:
-            raise
-        except BaseException:
-            request.end(unused=True).wait(RELEASE_TIMEOUT)
-            raise
-
-    async def _acquire_async(self, timeout: float) -> Lease:
-        request = self._shares.current().new_request(self._terms)
-        try:
-            return self._lease(
-                request, await _background.start("acquire", lambda: request.acquire(timeout)).result_async()
-            )
-        except ClavigerError:
-            raise
+            claim.submit(claim.start)
+            claim.decided.result()
+            return self._acquired(claim, sys._getframe(1))
         except BaseException as failure:
-            ending = request.end(unused=True)
-            if not isinstance(failure, GeneratorExit):
-                await ending.wait_async(RELEASE_TIMEOUT)
+            claim.submit(claim.withdraw)
+            claim.is_released = True
+            if _is_worth_waiting(failure):
+                _lease.wait_for_end(claim)
+            if blocking or not isinstance(failure, LockBusyError):
+                raise
+            return None
+
+    @overload
+    async def acquire_async(self, blocking: Literal[True] = True, *, timeout: Duration | None = None) -> L: ...
+
+    @overload
+    async def acquire_async(self, blocking: bool, *, timeout: Duration | None = None) -> L | None: ...
+
+    async def acquire_async(self, blocking: bool = True, *, timeout: Duration | None = None) -> L | None:
+        """Like `acquire`, for a coroutine. Cancelling it withdraws the request."""
+        claim = self._claim_for(blocking, timeout)
+        try:
+            claim.submit(claim.start)
+            await claim.decided.result_async()
+            return self._acquired(claim, sys._getframe(1))
+        except BaseException as failure:
+            claim.submit(claim.withdraw)
+            claim.is_released = True
+            if _is_worth_waiting(failure):
+                await _lease.wait_for_end_async(claim)
+            if blocking or not isinstance(failure, LockBusyError):
+                raise
+            return None
+
+    def try_acquire(self) -> L | None:
+        """Returns None if the lock is taken, without waiting. Without a server, it raises after about 4 s."""
+        return self.acquire(False)
+
+    async def try_acquire_async(self) -> L | None:
+        """Like `try_acquire`, for a coroutine."""
+        return await self.acquire_async(False)
+
+    def release(self) -> None:
+        """Releases the lease that this thread or task has acquired from this object, like `Lease.release`.
+
+        Raises RuntimeError if it has none. The lease of a `with` block does not count.
+        """
+        claim = None
+        try:
+            claim = self._holders.find(sys._getframe(1))
+        finally:
+            # After an interrupt, the search is repeated.
+            claim = claim or self._own_claim(sys._getframe(1))
+            claim.submit(claim.end)
+            claim.is_released = True
+        _lease.wait_for_end(claim)
+        _lease.report(claim, None)
+
+    async def release_async(self) -> None:
+        """Like `release`, for a coroutine."""
+        claim = self._own_claim(sys._getframe(1))
+        claim.submit(claim.end)
+        claim.is_released = True
+        await _lease.finish_async([claim], [claim], None)
+
+    def locked(self) -> bool:
+        """Returns whether any client holds the lock, or a part of it. That can change at once."""
+        return bool(_records.run(self._shares, lambda store: store.tokens(self.name), TRY_SECONDS))
+
+    async def locked_async(self) -> bool:
+        """Like `locked`, for a coroutine."""
+        return bool(await _records.run_async(self._shares, lambda store: store.tokens(self.name), TRY_SECONDS))
+
+    def __call__(self, function: F) -> F:
+        """Decorates a function, a coroutine function or a generator, so that each call holds the lock."""
+        return cast("F", _decorators.locked(self, function, skip=False))
+
+    @overload
+    def skip_if_taken(
+        self, function: Callable[P, Coroutine[Any, Any, T]]
+    ) -> Callable[P, Coroutine[Any, Any, T | None]]: ...
+
+    @overload
+    def skip_if_taken(self, function: Callable[P, T]) -> Callable[P, T | None]: ...
+
+    def skip_if_taken(self, function: Callable[..., object]) -> Callable[..., object]:
+        """A decorator whose calls return None if the lock is taken: at once, or after the lock's `timeout`."""
+        lock = copy.copy(self)
+        lock._timeout = 0 if self._timeout == float("inf") else self._timeout
+        return _decorators.locked(lock, function, skip=True)
+
+    def __enter__(self) -> L:
+        frame = sys._getframe(1)
+        fetched = fetched_block(self, frame)
+        block = fetched or Block(self)
+        claim = block.claim = self._claim(self._timeout)
+        try:
+            claim.submit(claim.start)
+            claim.decided.result()
+            return self._entered(block, claim, None if fetched else frame)
+        except BaseException as failure:
+            claim.submit(claim.withdraw)
+            self._loose.discard(block)
+            if _is_worth_waiting(failure):
+                _lease.wait_for_end(claim)
             raise
 
-    def _lease(self, request: Request, grant: Grant) -> Lease:
-        lease = Lease(request, grant)
-        # The caller may have been paused since the grant, or its event loop blocked.
+    async def __aenter__(self) -> L:
+        fetched = fetched_block(self, sys._getframe(1))
+        block = fetched or Block(self)
+        claim = block.claim = self._claim(self._timeout)
         try:
-            lease.check()
-        except LockLostError:
-            request.end(unused=True)
+            claim.submit(claim.start)
+            await claim.decided.result_async()
+            return self._entered(block, claim, None if fetched else sys._getframe(1))
+        except BaseException as failure:
+            claim.submit(claim.withdraw)
+            self._loose.discard(block)
+            if _is_worth_waiting(failure):
+                await _lease.wait_for_end_async(claim)
             raise
+
+    if TYPE_CHECKING:
+
+        def __exit__(
+            self, kind: type[BaseException] | None, failure: BaseException | None, trace: TracebackType | None
+        ) -> None: ...
+
+        async def __aexit__(
+            self, kind: type[BaseException] | None, failure: BaseException | None, trace: TracebackType | None
+        ) -> None: ...
+
+    else:
+        __exit__ = Exit(_exit)
+        __aexit__ = Exit(_exit_async)
+
+    def _request(self, share: Share, timeout: float, patience: float) -> Claim:
+        raise NotImplementedError
+
+    def _handle(self, claim: Claim) -> L:
+        raise NotImplementedError
+
+    def _claim(self, timeout: float) -> Claim:
+        claim = self._request(self._shares.current(), timeout, min(TRY_SECONDS, self._timeout or TRY_SECONDS))
+        claim.epilogue = self._epilogue
+        return claim
+
+    def _claim_for(self, blocking: object, timeout: object) -> Claim:
+        if not _arguments.flag("blocking", blocking):
+            if timeout is not None:
+                raise ValueError("timeout cannot be combined with blocking=False")
+            return self._claim(0)
+        return self._claim(self._timeout if timeout is None else _arguments.timeout(timeout))
+
+    def _own_claim(self, frame: FrameType) -> Claim:
+        claim = self._holders.find(frame)
+        if claim is None:
+            raise RuntimeError(
+                f"cannot release the lock {self.name!r}: this thread or task has not acquired it with acquire() of"
+                " this object. In a block, or in another thread or task, call release() of the lease"
+            )
+        return claim
+
+    def _lease(self, claim: Claim) -> L:
+        # The caller may have been paused since the grant, or its event loop blocked.
+        _lease.check(claim)
+        lease = self._handle(claim)
         if self._on_lost is not None:
             lease.on_lost(self._on_lost)
         return lease
 
-    def __enter__(self) -> Lease:
-        return self._open(self.acquire())
-
-    def __exit__(
-        self, kind: type[BaseException] | None, failure: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        self._close().__exit__(kind, failure, trace)
-
-    async def __aenter__(self) -> Lease:
-        return self._open(await self.acquire_async())
-
-    async def __aexit__(
-        self, kind: type[BaseException] | None, failure: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        await self._close().__aexit__(kind, failure, trace)
-
-    def _open(self, lease: Lease) -> Lease:
-        self._blocks.append((_caller(), lease))
+    def _acquired(self, claim: Claim, frame: FrameType) -> L:
+        lease = self._lease(claim)
+        self._holders.add(claim, lease, frame)
         return lease
 
-    def _close(self) -> Lease:
-        """Returns the lease of the caller's innermost block."""
-        caller, blocks = _caller(), self._blocks.copy()
-        own = [block for block in blocks if block[0] is caller]
-        # Frameworks may end a block in another thread or task than the one that began it.
-        if not own and len(blocks) != 1:
-            raise RuntimeError(
-                f"cannot tell which block of the lock {self.name!r} ends, because another thread or task has begun it."
-                " Call client.lock() for each block"
-            )
-        block = (own or blocks)[-1]
-        self._blocks.remove(block)
-        return block[1]
+    def _entered(self, block: Block, claim: Claim, loose_in: FrameType | None) -> L:
+        lease = block.lease = self._lease(claim)
+        if block.alarm is None:
+            is_kept = weakref.ref(lease)
+            claim.is_reachable = lambda: is_kept() is not None
+        if loose_in is not None:
+            self._loose.add(block, loose_in)
+        return lease
+
+    def _leave(self, block: Block | None, frame: FrameType) -> tuple[list[Claim], list[Claim]]:
+        """Begins the release. Returns the requests that end, and those whose loss concerns the caller."""
+        if block is not None and block.claim is not None and block.lock is self:
+            claim = block.claim
+            _lease.begin_release(claim, block)
+            block.claim = None
+            return [claim], [claim]
+        if block is not None:
+            block.alarm = None
+        ended, own = self._loose.close(self.name, frame)
+        ending = [each.claim for each in ended if each.claim is not None]
+        for claim in ending:
+            claim.submit(claim.end)
+        return ending, [each.claim for each in own if each.claim is not None]
+
+    def _with_epilogue(self: S, epilogue: Epilogue) -> S:
+        lock = copy.copy(self)
+        lock._epilogue = epilogue
+        return lock
+
+    def __getstate__(self) -> dict[str, object]:
+        """A copy describes the same lock, and holds nothing."""
+        return {**self.__dict__, "_loose": LooseBlocks(), "_holders": Holders()}
 
     def __bool__(self) -> NoReturn:
         # In other libraries, `if client.lock(name):` takes the lock. Here the job would run without it.
@@ -139,16 +302,38 @@ class Lock:
 
         def __getattr__(self, attribute: str) -> NoReturn:
             raise AttributeError(
-                f"a Lock has no attribute {attribute!r}. It only describes the lock: 'lease = lock.acquire()' or"
-                " 'with lock as lease' takes it, and the lease has token, lost and release()"
+                f"a {type(self).__name__} has no attribute {attribute!r}. It only describes the lock:"
+                " 'lease = lock.acquire()' or 'with lock as lease' takes it, and the lease has token, lost and release()"
             )
 
     def __repr__(self) -> str:
-        return f"<Lock {self.name!r}>"
+        return f"<{type(self).__name__} {self.name!r}>"
 
 
-def _caller() -> object:
-    try:
-        return asyncio.current_task() or threading.current_thread()
-    except RuntimeError:
-        return threading.current_thread()
+class Lock(Lockable[Lease]):
+    """The description of a lock, from `Client.lock`. It holds nothing until it is entered or acquired.
+
+    `with lock as lease` and `async with lock as lease` hold the lock for the block, and `@lock` for each call of a
+    function. Each use is a request of its own, so threads and tasks can share a Lock, and it is not reentrant.
+    """
+
+    def _request(self, share: Share, timeout: float, patience: float) -> Claim:
+        return Request(share, self._terms, timeout, patience)
+
+    def _handle(self, claim: Claim) -> Lease:
+        return Lease(claim)
+
+    def _claim_for(self, blocking: object, timeout: object) -> Claim:
+        is_exclusive = self._terms.more.get("mode") != "read" and "capacity" not in self._terms.more
+        if is_exclusive and self._holders.has_forgotten_lease():
+            log.warning(
+                "the lock %r was not released after its last acquire() in this thread or task, and is not reentrant."
+                " Use 'with', or release it in a 'finally' clause",
+                self.name,
+            )
+        return super()._claim_for(blocking, timeout)
+
+
+def _is_worth_waiting(failure: BaseException) -> bool:
+    """Returns whether a caller that has failed should wait until its request has left the queue."""
+    return not isinstance(failure, (UnavailableError, GeneratorExit))

@@ -2,115 +2,133 @@
 
 from __future__ import annotations
 
-import os
-import threading
+import collections
+import contextlib
+import sys
 from collections.abc import Callable, Generator
 
-from . import _arguments
-from ._background import Pending, log
-from ._clock import Instant
+from . import _arguments, _native
+from ._background import Job, Workers, log
+from ._clock import Instant, steady
+from ._errors import RejectedError
+from ._pending import Pending
 
 # The loss is signalled this much early, because the thread that signals it may have to wait for the interpreter.
 _MARGIN = 0.1
-# Timers stand still while a machine is suspended, so the clocks are read at least this often.
-_CHECK_INTERVAL = 0.5
+_RELEASED = ""
 
 
 class Validity:
-    """The time for which a holder may rely on its grant. It never returns once it has ended. Thread-safe."""
+    """The time for which a holder may rely on its grant. It never returns once it has ended. It needs no mutex."""
 
-    def __init__(self, name: str, sent: Instant, seconds: float) -> None:
-        self.signal: Pending[None] = Pending()
+    def __init__(self, workers: Workers, name: str, sent: Instant, seconds: float, trouble: Callable[[], str]) -> None:
+        self.signal: Pending[None] = Pending(workers)
+        """Is set when a loss is announced."""
+        self.settled: Pending[None] = Pending(workers)
+        """Is set when a loss is announced, or no longer can be."""
+        self._workers = workers
         self._name = name
-        self._pid = os.getpid()
-        # Reentrant, because a signal handler may ask while the main thread does.
-        self._mutex = threading.RLock()
-        self._ended = threading.Event()
-        self._since, self._seconds = sent, seconds
-        self._loss: str | None = None
-        self._released = False
-        self._callbacks: list[Callable[[], object]] | None = []
-
-    @property
-    def inherited(self) -> bool:
-        """Whether this is a copy in a forked child. Its mutex must not be used, because it may be taken forever."""
-        return os.getpid() != self._pid
+        self._trouble = trouble
+        self._term = (sent, seconds - min(_MARGIN, seconds / 10))
+        self._ends: list[str] = []  # The first one counts.
+        self._late_loss: str | None = None
+        self._announcers: list[object] = []
+        self._callbacks: collections.deque[Job] = collections.deque()
+        self._has_greenlet = False
 
     def remaining(self) -> float:
-        if self.inherited:
+        if self._ends or self._workers.inherited:
             return 0
-        with self._mutex:
-            if self._loss is not None or self._released:
-                return 0
-            left = self._seconds - min(_MARGIN, self._seconds / 10) - self._since.elapsed()
-            if left <= 0:
-                self.lose("no renewal was confirmed in time. The server was not reached, or this process was paused")
-            return max(0, left)
+        since, seconds = self._term
+        left = seconds - since.elapsed()
+        if left > 0:
+            return left
+        if steady() - since.steady < seconds - _MARGIN:
+            self.lose("the wall clock has jumped past its ttl. The machine was suspended, or its clock was set")
+        else:
+            trouble = self._trouble() or "The server did not answer, or this process was paused"
+            self.lose(f"no renewal was confirmed in time. {trouble}")
+        return 0
 
     def loss(self) -> str | None:
         """Returns the cause of the loss, or None."""
-        if self.inherited:
+        if self._workers.inherited:
             return "it belongs to the parent of this forked process"
-        self.remaining()
-        return self._loss
+        return None if self.remaining() else self._ends[0] or self._late_loss
 
     def extend(self, sent: Instant, seconds: float) -> None:
-        with self._mutex:
-            if self.remaining() > 0:
-                self._since, self._seconds = sent, seconds
+        if self.remaining() > 0:
+            self._term = (sent, seconds - min(_MARGIN, seconds / 10))
 
     def lose(self, cause: str) -> None:
-        with self._mutex:
-            if self._loss is None and not self._released:
-                self._loss = cause
-                self._ended.set()
+        if not self._ends:
+            self._ends.append(cause)
 
     def release(self) -> bool:
-        """Ends the validity. Returns whether this call has ended it."""
-        with self._mutex:
-            if self.remaining() == 0:
-                return False
-            self._released = True
-            self._ended.set()
-            return True
+        """Ends the validity. Returns whether it has lasted until now."""
+        if self.remaining() > 0:
+            self._ends.append(_RELEASED)
+        return self._ends[0] == _RELEASED
 
     def lose_after_release(self, cause: str) -> None:
         """Notes a loss that only the answer to the release has shown."""
-        with self._mutex:
-            self._loss = cause
-        self._announce()
+        self._late_loss = cause
+        self.announce()
 
-    def pause(self, seconds: float) -> None:
-        """Sleeps, at most until the validity ends."""
-        self._ended.wait(max(0, seconds))
-
-    def watch(self) -> None:
-        """Blocks until the validity ends, and announces a loss. It never waits for the network."""
-        while (left := self.remaining()) > 0:
-            self._ended.wait(min(left, _CHECK_INTERVAL))
-        if self._loss is not None:
-            self._announce()
-
-    def on_loss(self, callback: Callable[[], object]) -> None:
-        if not self.inherited:
-            with self._mutex:
-                if self._callbacks is not None:
-                    self._callbacks.append(callback)
-                    return
-        callback()
-
-    def _announce(self) -> None:
-        with self._mutex:
-            callbacks, self._callbacks = self._callbacks, None
-        if callbacks is None:
+    def on_loss(self, callback: Job) -> None:
+        if self.loss() is not None:
+            callback()
             return
-        self.signal.run(lambda: None)
-        for callback in callbacks:
+        library = _native.green_library()
+        if library is not None and not self._has_greenlet:
+            # The callbacks of such an application may use objects that belong to its thread.
+            self._has_greenlet = True
+            sys.modules[library].spawn(self._call_back_when_settled)
+        self._callbacks.append(callback)
+        if self.signal.is_done:
+            self._call_back(self._callbacks)
+
+    def lose_in_this_thread(self, cause: str) -> None:
+        """Loses the grant, and returns after its callbacks."""
+        callbacks, self._callbacks = self._callbacks, collections.deque()
+        self.lose(cause)
+        self.announce()
+        if self.loss() is not None:
+            self._call_back(callbacks)
+
+    def announce(self) -> None:
+        """Tells the holder of a loss, if there is one. Further calls do nothing."""
+        cause, me = self.loss(), object()
+        if cause is None or self._announcers:
+            return
+        self._announcers.append(me)
+        if self._announcers[0] is not me:
+            return
+        self.signal.set()
+        self.settled.set()
+        if self._callbacks and not self._has_greenlet:
+            try:
+                _native.start_thread(lambda: self._call_back(self._callbacks), ())  # A callback may block for any time.
+            except RuntimeError:
+                self._call_back(self._callbacks)
+        self._workers.warn("lost the lock %r: %s", self._name, cause)
+
+    def _call_back_when_settled(self) -> None:
+        with contextlib.suppress(RejectedError):  # The process has forked.
+            self.settled.wait()
+            if self.signal.is_done:
+                self._call_back(self._callbacks)
+
+    def _call_back(self, callbacks: collections.deque[Job]) -> None:
+        while True:
+            try:
+                callback = callbacks.popleft()
+            except IndexError:
+                return
             try:
                 callback()
             except BaseException:
                 log.exception("a callback for the loss of the lock %r has failed", self._name)
-        log.warning("lost the lock %r: %s", self._name, self._loss)
 
 
 class LossEvent:
@@ -132,12 +150,18 @@ class LossEvent:
     def wait(self, timeout: _arguments.Duration | None = None) -> bool:
         """Blocks until the lock is lost or the timeout has passed. Returns whether it is lost."""
         seconds = _arguments.timeout(timeout)
-        return self.is_set() or self._validity.signal.wait(seconds) or self.is_set()
+        if not self.is_set():
+            with contextlib.suppress(RejectedError):  # In a forked child, the lock counts as lost.
+                self._validity.signal.wait(seconds)
+        return self.is_set()
 
     async def wait_async(self, timeout: _arguments.Duration | None = None) -> bool:
         """Like `wait`, for a coroutine."""
         seconds = _arguments.timeout(timeout)
-        return self.is_set() or await self._validity.signal.wait_async(seconds) or self.is_set()
+        if not self.is_set():
+            with contextlib.suppress(RejectedError):
+                await self._validity.signal.wait_async(seconds)
+        return self.is_set()
 
     def __await__(self) -> Generator[object, None, bool]:
         return self.wait_async().__await__()

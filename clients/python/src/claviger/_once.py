@@ -2,31 +2,34 @@
 
 from __future__ import annotations
 
-import asyncio
+import collections
 import contextlib
 import dataclasses
+import functools
 import inspect
 import socket
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
-from . import _arguments, _background, _runs
-from ._errors import AttemptsExhaustedError, ClavigerError, LockLostError
+from . import _arguments, _native, _records, _runs
+from ._background import log
+from ._clock import steady
+from ._errors import AttemptsExhaustedError, ClavigerError, ConflictError, LockLostError, RejectedError
 from ._lease import Lease
 from ._lock import Lock
-from ._process import RELEASE_TIMEOUT
-from ._records import Records
+from ._pending import Pending
+from ._process import Shares, closed
 from ._runs import Run
-
-T = TypeVar("T")
+from ._store import Store
 
 DEFAULT_ATTEMPTS = 3
 MAX_RESULT_BYTES = 64 * 1024
 
 # The write of a success is repeated for this long, for example on a full disk. Without it, the job would run again.
 _RECORDING_TIME = 60.0
+_KEPT = (str, bytes, bytearray)
 
 
 @dataclass(frozen=True)
@@ -66,11 +69,11 @@ class Once:
     """
 
     def __init__(
-        self, lock: Lock, records: Records, key: Callable[[], str], retention: float | None, attempts: int
+        self, lock: Lock, shares: Shares, key: Callable[[], str], retention: float | None, attempts: int
     ) -> None:
         _runs.record_key(lock.name, key())
         self._lock = lock
-        self._records = records
+        self._shares = shares
         self._key = key
         self._retention = retention
         self._attempts = _arguments.count("attempts", attempts, 2**31 - 1)
@@ -84,7 +87,7 @@ class Once:
         """Waits for the job's lock, and calls `task(attempt)` in this thread unless the job has succeeded.
 
         Any exception of the task is a failure, and is raised again. Each call makes one attempt at most. If the task
-        returns a str or bytes of up to 64 KiB, all callers get that result. Other values are not kept.
+        returns a str or bytes of up to 64 KiB, all callers get that result. Another value is not kept, with a warning.
 
         Raises AttemptsExhaustedError, LockLostError if the lock was lost before the success was recorded, and the
         errors of locks and records. If this method returns, the job has succeeded, here or elsewhere.
@@ -92,47 +95,60 @@ class Once:
         _check(task)
         if inspect.iscoroutinefunction(task):
             raise TypeError("task is a coroutine function. Use 'await once.run_async(task)'")
-        key = self.key
-        lease = self._lock.acquire()
-        try:
-            turn = self._turn(key, lease)
-            outcome = turn.begin()
+        turn = self._turn()
+        with self._lock._with_epilogue(turn) as lease:
+            outcome = turn.begin(lease).result()
             if outcome is not None:
                 return outcome
-            try:
-                value = _finished(task(turn.attempt()))
-            except BaseException:
-                turn.fail()
-                raise
-            return turn.succeed(value)
-        finally:
-            # The record decides. A loss after its last write changes nothing.
-            with contextlib.suppress(LockLostError):
-                lease.release()
+            turn.perform(task, lease)
+            return turn.conclude().result()
 
     async def run_async(self, task: Callable[[Attempt], Awaitable[object]]) -> Outcome:
-        """Like `run`, for a coroutine function. Cancelling a running task is a failure of its attempt."""
+        """Like `run`, for a coroutine function. Cancelling a running task is a failure of its attempt.
+
+        Once the task has returned, no cancellation keeps its success from being recorded.
+        """
         _check(task)
-        key = self.key
-        lease = await self._lock.acquire_async()
-        try:
-            turn = self._turn(key, lease)
-            outcome = await turn.in_background(turn.begin, undo=turn.withdraw)
+        turn = self._turn()
+        async with self._lock._with_epilogue(turn) as lease:
+            outcome = await turn.begin(lease).result_async()
             if outcome is not None:
                 return outcome
-            try:
-                started = task(turn.attempt())
-                value = _finished(await started if inspect.isawaitable(started) else started)
-            except BaseException:
-                await turn.in_background(turn.fail)
-                raise
-            return await turn.in_background(lambda: turn.succeed(value))
-        finally:
-            with contextlib.suppress(LockLostError):
-                await lease.release_async()
+            await turn.perform_async(task, lease)
+            return await turn.conclude().result_async()
 
-    def _turn(self, key: str, lease: Lease) -> _Turn:
-        return _Turn(self._records, lease, key, self._retention, self._attempts)
+    def forget(self) -> bool:
+        """Deletes the record of the run, so that the job can run again with all its attempts (O6).
+
+        Returns whether there was one. Raises RejectedError while an attempt is running.
+        """
+        return _records.run(self._shares, functools.partial(self._forget, self.key))
+
+    async def forget_async(self) -> bool:
+        """Like `forget`, for a coroutine."""
+        return await _records.run_async(self._shares, functools.partial(self._forget, self.key))
+
+    def _forget(self, key: str, store: Store) -> bool:
+        record = store.get(_runs.record_key(self._lock.name, key))
+        if record is None:
+            return False
+        try:
+            run = Run.of(record)
+        except RejectedError:
+            run = None
+        tokens = store.tokens(self._lock.name) if run is not None and run.state == "running" else []
+        state = "is running"
+        if run is None or not (run.token in tokens if run.token else tokens):
+            state = "has just changed"
+            with contextlib.suppress(ConflictError):
+                return store.delete(record.key, record.version, None)
+        raise RejectedError(
+            f"{self._lock.name!r} with the key {key!r} {state}, so it was not forgotten."
+            " Try again when the attempt has ended"
+        )
+
+    def _turn(self) -> _Turn:
+        return _Turn(self._shares, self._lock.name, self.key, self._retention, self._attempts)
 
     def __bool__(self) -> NoReturn:
         # `if client.once(name, key): work()` would do the work on every host.
@@ -143,92 +159,134 @@ class Once:
 
 
 class _Turn:
-    """The reads and writes of one caller, under the job's lock."""
+    """The reads and writes of one caller, under the job's lock.
 
-    def __init__(self, records: Records, lease: Lease, key: str, retention: float | None, attempts: int) -> None:
-        self._records = records
-        self._lease = lease
+    The caller only notes how far its task has come. Workers do the rest, and the release of the lock waits for `finish`.
+    """
+
+    def __init__(self, shares: Shares, name: str, key: str, retention: float | None, attempts: int) -> None:
+        self._share = shares.current()
+        self._name = name
         self._key = key
-        self._record_key = _runs.record_key(lease.name, key)
+        self._record_key = _runs.record_key(name, key)
         self._retention = retention
         self._attempts = attempts
+        self._mutex = _native.mutex()
+        self._lease: Lease
         self._previous: bytes | None = None
         self._run: Run | None = None
-        self._started = time.monotonic()
+        self._has_started = self._is_finished = False
+        self._returned: dict[None, object] = {}
+        self._concluded: Pending[Outcome] = Pending(self._share.workers)
+        self._began = steady()
 
-    def begin(self) -> Outcome | None:
+    @property
+    def is_due(self) -> bool:
+        return bool(self._returned)
+
+    def begin(self, lease: Lease) -> Pending[Outcome | None]:
         """Returns the earlier success, or records an attempt."""
-        record = self._records.get(self._record_key)
-        last = None if record is None else Run.of(record)
-        if last is not None and last.state == "succeeded":
-            return Outcome(False, self._key, last.result)
-        if last is not None and last.attempts >= self._attempts:
-            raise AttemptsExhaustedError(
-                f"{self._lease.name!r} with the key {self._key!r} has no attempt left: attempt {last.attempts} on"
-                f" {last.host} {'failed' if last.state == 'failed' else 'lost its lock'}."
-                " Allow more attempts, or forget the run"
+        self._lease = lease
+        return self._share.call(self._share.jobs, self._begin)
+
+    def perform(self, task: Callable[[Attempt], object], lease: Lease) -> None:
+        # A defaultdict calls the task and stores its value in one step, so no interrupt can hide a success.
+        self._returned = collections.defaultdict(functools.partial(task, self._attempt(lease)))
+        self._has_started = True
+        _finished(self._returned[None])
+
+    async def perform_async(self, task: Callable[[Attempt], object], lease: Lease) -> None:
+        attempt = self._attempt(lease)
+        self._has_started = True
+        started = task(attempt)
+        self._returned[None] = await started if inspect.isawaitable(started) else started
+        _finished(self._returned[None])
+
+    def conclude(self) -> Pending[Outcome]:
+        """Records the success."""
+        if self._share.workers.inherited:
+            self._lease.check()
+        value = self._returned[None]
+        if value is not None and not isinstance(value, _KEPT):
+            log.warning(
+                "the job %r has returned a %s, which is not kept. Return a str or bytes, such as json.dumps(value)",
+                self._name,
+                type(value).__name__,
             )
-        number = 1 if last is None else last.attempts + 1
-        run = Run("running", number, socket.gethostname(), self._lease.token, time.time_ns() // 1_000_000)
-        self._write(run.encoded())
-        self._previous = None if record is None else record.value
-        self._run, self._started = run, time.monotonic()
-        return None
+        self._share.jobs.submit(self.finish)
+        return self._concluded
 
-    def attempt(self) -> Attempt:
+    def finish(self) -> None:
+        """Records the end of the attempt, or takes back one whose task has not started (O3)."""
+        with self._mutex:
+            if self._returned and not _is_unfinished(self._returned[None]):
+                if not self._concluded.is_done:
+                    self._concluded.run(self._succeed)
+            elif self._run is not None and not self._is_finished:
+                # The next caller treats a missing report like a failure.
+                with contextlib.suppress(ClavigerError):
+                    self._write(self._ended("failed", None) if self._has_started else self._previous)
+            self._is_finished = True
+
+    def _attempt(self, lease: Lease) -> Attempt:
         assert self._run is not None
-        return Attempt(self._run.attempts, self._key, self._lease)
+        lease.check()
+        return Attempt(self._run.attempts, self._key, lease)
 
-    def withdraw(self) -> None:
-        """Takes back an attempt whose task has not started (O3)."""
-        if self._run is not None:
-            with contextlib.suppress(ClavigerError):
-                if self._previous is None:
-                    self._records.delete(self._record_key, guard=self._lease)
-                else:
-                    self._write(self._previous)
+    def _begin(self) -> Outcome | None:
+        with self._mutex:
+            if self._is_finished:
+                raise closed()
+            record = Store(self._share.transport).get(self._record_key)
+            last = None if record is None else Run.of(record)
+            if last is not None and last.state == "succeeded":
+                return Outcome(False, self._key, last.result)
+            if last is not None and last.attempts >= self._attempts:
+                raise AttemptsExhaustedError(
+                    f"{self._name!r} with the key {self._key!r} has no attempt left: attempt {last.attempts} on"
+                    f" {last.host} {'failed' if last.state == 'failed' else 'lost its lock'}."
+                    " Allow more attempts, or call forget() of the job"
+                )
+            number = 1 if last is None else last.attempts + 1
+            self._previous = None if record is None else record.value
+            self._run = Run("running", number, socket.gethostname(), self._lease.token, time.time_ns() // 1_000_000)
+            self._write(self._run.encoded().encode())
+            self._began = steady()
+            return None
 
-    def fail(self) -> None:
-        # The next caller treats a missing report like a failure.
-        with contextlib.suppress(ClavigerError):
-            self._write(self._ended("failed", None))
-
-    def succeed(self, value: object) -> Outcome:
-        result = None
+    def _succeed(self) -> Outcome:
+        value, result = self._returned[None], None
         try:
-            if isinstance(value, (str, bytes, bytearray)):
+            if isinstance(value, _KEPT):
                 result = _arguments.data("the job has succeeded, but its result", value, MAX_RESULT_BYTES)
         finally:
             # The work is done, even if its result cannot be kept.
             self._write_persistently(self._ended("succeeded", result))
         return Outcome(True, self._key, result)
 
-    async def in_background(self, step: Callable[[], T], undo: Callable[[], None] | None = None) -> T:
-        """Runs a step to its end, even after a cancellation, because its write needs the lock."""
-        pending = _background.start("once", step)
-        try:
-            return await pending.result_async()
-        except asyncio.CancelledError:
-            if await pending.wait_async(RELEASE_TIMEOUT) and undo is not None:
-                await _background.start("once", undo).wait_async(RELEASE_TIMEOUT)
-            raise
-
-    def _ended(self, state: str, result: bytes | None) -> str:
+    def _ended(self, state: str, result: bytes | None) -> bytes:
         assert self._run is not None
-        duration_ms = int(1000 * (time.monotonic() - self._started))
-        return dataclasses.replace(self._run, state=state, duration_ms=duration_ms, result=result).encoded()
+        duration_ms = int(1000 * (steady() - self._began))
+        return dataclasses.replace(self._run, state=state, duration_ms=duration_ms, result=result).encoded().encode()
 
-    def _write_persistently(self, value: str) -> None:
-        deadline = time.monotonic() + _RECORDING_TIME
+    def _write_persistently(self, value: bytes) -> None:
+        deadline = steady() + _RECORDING_TIME
         while True:
+            if self._share.is_closed and not self._lease.valid:
+                raise closed()
             try:
                 return self._write(value)
             except ClavigerError as failure:
-                if isinstance(failure, LockLostError) or time.monotonic() >= deadline or self._lease.lost.wait(1):
+                if isinstance(failure, LockLostError) or steady() >= deadline or self._lease.lost.wait(1):
                     raise
 
-    def _write(self, value: str | bytes) -> None:
-        self._records.put(self._record_key, value, ttl=self._retention, guard=self._lease)
+    def _write(self, value: bytes | None) -> None:
+        self._lease.check()
+        store, guard = Store(self._share.transport), (self._name, self._lease.token)
+        if value is None:
+            store.delete(self._record_key, None, guard)
+        else:
+            store.put(self._record_key, value, self._retention, None, guard)
 
 
 def _check(task: object) -> None:
@@ -243,10 +301,13 @@ def _check(task: object) -> None:
         pass  # Some built-in functions have no signature.
 
 
-def _finished(value: object) -> object:
-    """Refuses a value whose work has not run yet. It would be recorded as a success."""
-    if inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value):
+def _is_unfinished(value: object) -> bool:
+    return inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+
+
+def _finished(value: object) -> None:
+    """Refuses a value whose work has not run yet. It is recorded as a failure."""
+    if _is_unfinished(value):
         raise TypeError(
             f"the task has returned a {type(value).__name__} instead of doing its work. Await it in run_async"
         )
-    return value

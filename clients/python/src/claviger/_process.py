@@ -3,62 +3,86 @@
 from __future__ import annotations
 
 import atexit
-import dataclasses
+import functools
 import getpass
 import os
 import socket
 import sys
-import threading
-import time
 import weakref
+from collections.abc import Callable
+from typing import Protocol, TypeVar
 
+from . import _background, _native
+from ._background import Lane
+from ._clock import steady
+from ._connections import Connections, Network
 from ._errors import RejectedError
-from ._request import Request, Terms
+from ._pending import Pending
 from ._settings import MAX_LABEL_LENGTH, Settings
 from ._transport import Transport
+from ._waiters import Waiters
+
+T = TypeVar("T")
 
 RELEASE_TIMEOUT = 5.0
 """The longest time for which a caller waits for the confirmation of a release."""
 
 
+class Member(Protocol):
+    """A request that ends with its client."""
+
+    ended: Pending[None]
+
+    def abort(self, cause: str) -> None: ...
+
+
 class Share:
     """The part of a client that belongs to one process."""
 
-    def __init__(self, settings: Settings) -> None:
-        self.pid = os.getpid()
-        self.transport = Transport(settings)
-        self._label = settings.label or _default_label()
-        self._mutex = threading.RLock()
-        self._requests: set[Request] = set()
-        self._closed = False
+    def __init__(self, shares: Shares) -> None:
+        self.workers = workers = _background.workers()
+        self.transport = Transport(shares.settings, shares.network())
+        self.skipped = shares.skipped
+        self.label = shares.settings.label or _default_label()
+        # Each kind of call has its own lane, so that waiters cannot delay a holder (L6).
+        self.first_calls = Lane(workers, 8)
+        self.renewals = Lane(workers, 8)
+        self.watches = Lane(workers, 32)
+        self.releases = Lane(workers, 8)
+        self.withdrawals = Lane(workers, 4)
+        self.records = Lane(workers, 16)
+        self.jobs = Lane(workers, 8)
+        self.pools = Lane(workers, 4)
+        self.waiters = Waiters(workers, self.transport, self.first_calls)
+        self.members: set[Member] = set()
+        self.is_closed = False
         _shares.add(self)
-        weakref.finalize(self, _close_unused, self.pid, self.transport).atexit = False
+        weakref.finalize(self, _close_unused, workers, self.transport.network).atexit = False
 
-    def new_request(self, terms: Terms) -> Request:
-        labelled = dataclasses.replace(terms, more={**terms.more, "label": self._label})
-        request = Request(self.transport, labelled, self._forget)
-        with self._mutex:
-            if self._closed:
-                raise _closed()
-            self._requests.add(request)
-        return request
+    def call(self, lane: Lane, call: Callable[[], T]) -> Pending[T]:
+        """Starts a call that blocks."""
+        pending: Pending[T] = Pending(self.workers)
+        lane.submit(functools.partial(pending.run, call))
+        return pending
 
-    def _forget(self, request: Request) -> None:
-        # As a bound method, this keeps the share alive for `_at_exit` while it has requests.
-        self._requests.discard(request)
+    def admit(self, member: Member) -> bool:
+        """Adds a request, and returns whether the client is still open."""
+        self.members.add(member)
+        return not self.is_closed
 
-    def close(self, cause: str) -> None:
-        deadline = time.monotonic() + RELEASE_TIMEOUT
-        with self._mutex:
-            self._closed = True
-        endings = [
-            request.abort(cause, deadline - time.monotonic())
-            for request in self._requests.copy()
-            if time.monotonic() < deadline
-        ]
-        for ending in endings:
-            ending.wait(deadline - time.monotonic())
-        self.transport.connections.close()
+    def close(self, cause: str) -> Pending[None]:
+        """Starts to end all requests."""
+        return self.call(Lane(self.workers, 1), functools.partial(self._close, cause))
+
+    def _close(self, cause: str) -> None:
+        deadline = steady() + RELEASE_TIMEOUT
+        self.is_closed = True
+        members = self.members.copy()
+        for member in members:
+            self.workers.submit(functools.partial(member.abort, cause))
+        for member in members:
+            member.ended.wait(deadline - steady())
+        self.transport.network.close()
 
 
 class Shares:
@@ -66,20 +90,44 @@ class Shares:
 
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
-        self._by_pid: dict[int, Share] = {}
+        self.skipped: Callable[[], float] = float
+        """Returns the seconds by which a test has advanced the clock: 0, except in `claviger.testing`."""
+        self._by_workers: dict[_background.Workers, Share] = {}
         self._closed = False
 
-    def current(self) -> Share:
-        if self._closed:
-            raise _closed()
-        pid = os.getpid()
-        return self._by_pid.get(pid) or self._by_pid.setdefault(pid, Share(self.settings))
+    def network(self) -> Network:
+        return Connections(self.settings)
 
-    def close(self) -> None:
+    def current(self) -> Share:
+        self.check_open()
+        workers = _background.workers()
+        share = self._by_workers.get(workers) or self._by_workers.setdefault(workers, Share(self))
+        if share.is_closed and _native.thread_id() in _exiting and not self._closed:
+            # An exit handler of the application runs after that of the package.
+            share = self._by_workers[workers] = Share(self)
+        return share
+
+    def check_open(self) -> None:
+        if self._closed:
+            raise closed()
+
+    def close(self) -> Pending[None] | None:
         self._closed = True
-        share = self._by_pid.get(os.getpid())
-        if share is not None:
-            share.close("its client was closed")
+        for workers, share in self._by_workers.copy().items():
+            if not workers.inherited:
+                return share.close("its client was closed")
+        return None
+
+    def __deepcopy__(self, _: object) -> Shares:
+        return self
+
+    def __reduce__(self) -> tuple[type[Shares], tuple[Settings]]:
+        if self.settings.password is not None or self.settings.tls is not None or type(self) is not Shares:
+            raise TypeError(
+                "this object cannot be pickled, because its client has a password, uses TLS or is in memory."
+                " Pass the name instead, and call claviger.connect() in the other process"
+            )
+        return Shares, (self.settings,)
 
 
 def _default_label() -> str:
@@ -93,29 +141,30 @@ def _default_label() -> str:
     return label.encode("utf-16-le", "replace")[: 2 * MAX_LABEL_LENGTH].decode("utf-16-le", "ignore")
 
 
-def _close_unused(pid: int, transport: Transport) -> None:
-    if pid == os.getpid():
-        transport.connections.close()
+def _close_unused(workers: _background.Workers, network: Network) -> None:
+    workers.submit(network.close)
 
 
-def _closed() -> RejectedError:
+def closed() -> RejectedError:
     return RejectedError("the client is closed. Nothing was changed")
 
 
 _shares: weakref.WeakSet[Share] = weakref.WeakSet()
+_exiting: list[int] = []
 
 
 def _after_fork() -> None:
     for share in list(_shares):
-        share.transport.connections.forget_after_fork()
+        share.transport.network.forget_after_fork()
     _shares.clear()
 
 
 @atexit.register
 def _at_exit() -> None:
-    for share in list(_shares):
-        if share.pid == os.getpid():
-            share.close("the interpreter exits")
+    _exiting.append(_native.thread_id())
+    deadline = steady() + RELEASE_TIMEOUT
+    for closing in [share.close("the interpreter exits") for share in list(_shares) if not share.workers.inherited]:
+        closing.wait(deadline - steady())
 
 
 if hasattr(os, "register_at_fork"):

@@ -1,38 +1,22 @@
-"""The key-value store (K1 to K6)."""
+"""The key-value store (K1 to K7)."""
 
 from __future__ import annotations
 
-import re
-import secrets
-import urllib.parse
-from dataclasses import dataclass
+import builtins
+import itertools
+from collections.abc import Callable
+from typing import TypeVar
 
-from . import _arguments, _background
-from ._answer import Answer
+from . import _arguments
 from ._arguments import Duration
-from ._errors import ConflictError, LockLostError
 from ._lease import Lease
 from ._process import Shares
-from ._transport import Call
+from ._store import MAX_KEY_LENGTH, MAX_VALUE_BYTES, Guard, Record, Store
 
-MAX_KEY_LENGTH = 1024
-MAX_VALUE_BYTES = 384 * 1024
+T = TypeVar("T")
 
-# The server keeps the result of a write for 60 s (H6). A later copy would write again.
-_MAX_REPEAT_SECONDS = 45.0
-
-
-@dataclass(frozen=True)
-class Record:
-    key: str
-    value: bytes
-    version: int
-    """Greater than the version of every earlier write of the key."""
-
-    @property
-    def text(self) -> str:
-        """The value, decoded as UTF-8."""
-        return self.value.decode()
+_MAX_NUMBER = 2**53 - 1
+_OWN_PREFIX = ".claviger/"
 
 
 class Records:
@@ -48,14 +32,7 @@ class Records:
 
     def get(self, key: str) -> Record | None:
         """Returns a record with every write that was confirmed before, or None."""
-        call, failed = Call("GET", _path(key)), f"cannot read the record {key!r}"
-        answer = self._shares.current().transport.send(failed, lambda: call)
-        if _is_absent(answer):
-            return None
-        version = _version(answer)
-        if version is None:
-            raise answer.refusal(failed)
-        return Record(key, answer.body, version)
+        return run(self._shares, _get(key))
 
     def put(
         self,
@@ -65,36 +42,33 @@ class Records:
         ttl: Duration | None = None,
         if_version: int | None = None,
         if_absent: bool = False,
-        guard: Lease | None = None,
+        guard: Lease | tuple[str, int] | None = None,
     ) -> int:
         """Writes a record, and returns its version.
 
         ttl: the record expires this long after the write.
         if_version, if_absent: write only if the record has this version, or does not exist.
-        guard: write only while the server counts this lease as held.
+        guard: write only while the server counts this lease as held. Another process passes its name and its token.
         """
-        path = _path(key) if ttl is None else f"{_path(key)}&ttl={_arguments.seconds('ttl', ttl, 0.001):.3f}"
-        headers = {"Content-Type": "application/octet-stream", **_conditions(if_version, if_absent, guard)}
-        failed = f"cannot write the record {key!r}"
-        answer = self._write(
-            failed, Call("PUT", path, _arguments.data("value", value, MAX_VALUE_BYTES), headers), guard
-        )
-        version = _version(answer)
-        if version is None:
-            raise answer.refusal(failed, changes=True)
-        return version
+        self._shares.check_open()
+        return run(self._shares, _put(key, value, ttl, if_version, if_absent, guard))
 
-    def delete(self, key: str, *, if_version: int | None = None, guard: Lease | None = None) -> bool:
+    def delete(self, key: str, *, if_version: int | None = None, guard: Lease | tuple[str, int] | None = None) -> bool:
         """Deletes a record, and returns whether it existed. The conditions are those of `put`."""
-        failed = f"cannot delete the record {key!r}"
-        answer = self._write(failed, Call("DELETE", _path(key), None, _conditions(if_version, False, guard)), guard)
-        if answer.status != 204 and not _is_absent(answer):
-            raise answer.refusal(failed, changes=True)
-        return answer.status == 204
+        self._shares.check_open()
+        return run(self._shares, _delete(key, if_version, guard))
+
+    def list(self, prefix: str = "", *, after: str = "", limit: int | None = None) -> builtins.list[Record]:
+        """Returns the records whose keys begin with a prefix, in the order of their keys.
+
+        It reads each record by itself, so the result is no snapshot. The records of jobs and pools appear only if the
+        prefix begins with `.claviger/`. For the next page after `limit` records, pass the last key as `after`.
+        """
+        return run(self._shares, _list(prefix, after, limit))
 
     async def get_async(self, key: str) -> Record | None:
         """Like `get`, for a coroutine."""
-        return await _background.start("record", lambda: self.get(key)).result_async()
+        return await run_async(self._shares, _get(key))
 
     async def put_async(
         self,
@@ -104,55 +78,101 @@ class Records:
         ttl: Duration | None = None,
         if_version: int | None = None,
         if_absent: bool = False,
-        guard: Lease | None = None,
+        guard: Lease | tuple[str, int] | None = None,
     ) -> int:
         """Like `put`, for a coroutine."""
-        return await _background.start(
-            "record", lambda: self.put(key, value, ttl=ttl, if_version=if_version, if_absent=if_absent, guard=guard)
-        ).result_async()
+        self._shares.check_open()
+        return await run_async(self._shares, _put(key, value, ttl, if_version, if_absent, guard))
 
-    async def delete_async(self, key: str, *, if_version: int | None = None, guard: Lease | None = None) -> bool:
+    async def delete_async(
+        self, key: str, *, if_version: int | None = None, guard: Lease | tuple[str, int] | None = None
+    ) -> bool:
         """Like `delete`, for a coroutine."""
-        return await _background.start(
-            "record", lambda: self.delete(key, if_version=if_version, guard=guard)
-        ).result_async()
+        self._shares.check_open()
+        return await run_async(self._shares, _delete(key, if_version, guard))
 
-    def _write(self, failed: str, call: Call, guard: Lease | None) -> Answer:
-        transport = self._shares.current().transport
-        if guard is not None:
-            guard.check()
-        once = Call(call.method, call.path, call.body, {**call.headers, "Idempotency-Key": secrets.token_urlsafe(24)})
-        answer = transport.send(failed, lambda: once, min(transport.patience(), _MAX_REPEAT_SECONDS))
-        if answer.status == 412 and answer.code:
-            kind = LockLostError if answer.code == "not_holding" else ConflictError
-            raise kind(f"{failed}: {answer.reason}. Nothing was changed")
-        return answer
+    async def list_async(self, prefix: str = "", *, after: str = "", limit: int | None = None) -> builtins.list[Record]:
+        """Like `list`, for a coroutine."""
+        return await run_async(self._shares, _list(prefix, after, limit))
 
 
-def _path(key: object) -> str:
-    return "record?key=" + urllib.parse.quote(_arguments.text("key", key, MAX_KEY_LENGTH), safe="")
+def run(shares: Shares, operation: Callable[[Store], T], limit: float = float("inf")) -> T:
+    """Lets a worker do an operation, unless the caller has left before its turn."""
+    share = shares.current()
+    store = Store(share.transport, limit)
+    try:
+        return share.call(share.records, lambda: _if_needed(store, operation)).result()
+    finally:
+        store.is_needed = False
 
 
-def _conditions(if_version: object, if_absent: object, guard: object) -> dict[str, str]:
-    headers = {}
+async def run_async(shares: Shares, operation: Callable[[Store], T], limit: float = float("inf")) -> T:
+    share = shares.current()
+    store = Store(share.transport, limit)
+    try:
+        return await share.call(share.records, lambda: _if_needed(store, operation)).result_async()
+    finally:
+        store.is_needed = False
+
+
+def _if_needed(store: Store, operation: Callable[[Store], T]) -> T:
+    if not store.is_needed:
+        raise InterruptedError("the caller has left")
+    return operation(store)
+
+
+def _get(key: object) -> Callable[[Store], Record | None]:
+    checked = _key(key)
+    return lambda store: store.get(checked)
+
+
+def _put(
+    key: object, value: object, ttl: object, if_version: object, if_absent: object, guard: object
+) -> Callable[[Store], int]:
+    checked, seconds = _key(key), None if ttl is None else _arguments.seconds("ttl", ttl, 0.001)
+    version, data = _version(if_version, if_absent), _arguments.data("value", value, MAX_VALUE_BYTES)
+    grant = _guard(guard)
+    return lambda store: store.put(checked, data, seconds, version, grant)
+
+
+def _delete(key: object, if_version: object, guard: object) -> Callable[[Store], bool]:
+    checked, version, grant = _key(key), _version(if_version, False), _guard(guard)
+    return lambda store: store.delete(checked, version, grant)
+
+
+def _list(prefix: object, after: object, limit: object) -> Callable[[Store], list[Record]]:
+    start = "" if prefix == "" else _arguments.text("prefix", prefix, MAX_KEY_LENGTH)
+    last = "" if after == "" else _arguments.text("after", after, MAX_KEY_LENGTH)
+    most = None if limit is None else _arguments.count("limit", limit, 2**31 - 1)
+
+    def read(store: Store) -> list[Record]:
+        shows_own = start.startswith(_OWN_PREFIX)
+        keys = (key for key in store.keys(start, last) if shows_own or not key.startswith(_OWN_PREFIX))
+        return list(itertools.islice(filter(None, map(store.get, keys)), most))
+
+    return read
+
+
+def _key(key: object) -> str:
+    return _arguments.text("key", key, MAX_KEY_LENGTH)
+
+
+def _version(if_version: object, if_absent: object) -> int | None:
     if _arguments.flag("if_absent", if_absent):
         if if_version is not None:
             raise ValueError("if_absent cannot be combined with if_version")
-        headers["If-None-Match"] = "*"
-    if if_version is not None:
-        headers["If-Match"] = f'"{_arguments.count("if_version", if_version, 2**53 - 1)}"'
-    if guard is not None:
-        if not isinstance(guard, Lease):
-            raise TypeError(f"guard must be a Lease, not {type(guard).__name__}")
-        headers["Claviger-Fence"] = f"{urllib.parse.quote(guard.name, safe='')}={guard.token}"
-    return headers
+        return 0
+    return None if if_version is None else _arguments.count("if_version", if_version, _MAX_NUMBER)
 
 
-def _is_absent(answer: Answer) -> bool:
-    """A 404 of a proxy or of an older server says nothing about the record."""
-    return answer.status == 404 and answer.code == "no_record"
-
-
-def _version(answer: Answer) -> int | None:
-    tag = re.fullmatch(r'(?:W/)?"([0-9]{1,16})(?:-+\w+)?"', answer.etag)
-    return int(tag[1]) if tag and 200 <= answer.status < 300 else None
+def _guard(guard: object) -> Guard | None:
+    if guard is None:
+        return None
+    if isinstance(guard, Lease):
+        guard.check()
+        return guard.name, guard.token
+    # JSON turns the pair into a list, as in the arguments of a Celery task.
+    if isinstance(guard, (tuple, list)) and len(guard) == 2:
+        name = _arguments.text("the name in guard", guard[0], _arguments.MAX_NAME_LENGTH)
+        return name, _arguments.count("the token in guard", guard[1], _MAX_NUMBER)
+    raise TypeError(f"guard must be a Lease or the pair (lease.name, lease.token), not {type(guard).__name__}")

@@ -1,246 +1,258 @@
-"""A request for a lock under /api/v1/requests: its wait, its renewals and its end."""
+"""A request for a lock under /api/v1/requests: its wait and its end."""
 
 from __future__ import annotations
 
-import contextlib
+import functools
 import json
 import math
-import secrets
-import threading
-import time
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+import os
+from collections.abc import Mapping
 
-from . import _background
-from ._answer import Answer
-from ._background import Pending, log
+from . import _native
+from ._answer import Answer, Call
+from ._background import Timer
+from ._claim import Claim
+from ._clock import steady
+from ._connections import SHORT_WAIT
 from ._errors import ClavigerError, LockBusyError, RejectedError, UnavailableError
-from ._loss import Validity
-from ._transport import ANSWER_TIMEOUT, Call, Transport
+from ._process import Share, closed
+from ._renewals import Renewals, cause_of_loss, valid_seconds
+from ._transport import ANSWER_TIMEOUT, GRACE
 
-# The first call is short, so that the client soon knows whether a server is there.
-_FIRST_POLL = 1.0
-# A waiter has 10 s to collect its grant (H3). That must be enough to leave a frozen server.
-_POLL = 5.0
-_MAX_RENEWAL_INTERVAL = 20.0
-# A lock that is released within this time needs no second connection.
-_FIRST_WATCH_DELAY = 0.05
-_PAUSE = 0.25
+TRY_SECONDS = 4.0
+"""How long a call that must not wait is repeated. That is enough for a change of the leader (L7)."""
+
+_RECHECK = 0.25
 _MAX_END_SECONDS = 120.0
 _PERHAPS = "The lock was perhaps granted. If so, it is given back or ends with its ttl"
+_JSON = {"Content-Type": "application/json"}
+_encode = json.JSONEncoder(ensure_ascii=False).encode
 
 
-@dataclass(frozen=True)
 class Terms:
     """The fields of a request. They are the same in each of its calls (H2)."""
 
-    name: str
-    ttl: float
-    more: Mapping[str, object]
+    def __init__(self, name: str, ttl: float, more: Mapping[str, object]) -> None:
+        self.name, self.ttl, self.more = name, ttl, more
+        self._fields = _encode({"name": name, "ttl_seconds": ttl, **more})[1:-1]
+
+    def body(self, label: str, wait: float) -> bytes:
+        return f'{{{self._fields}, "label": {_encode(label)}, "wait_seconds": {wait}}}'.encode()
 
 
-@dataclass(frozen=True)
-class Grant:
-    token: int
-    validity: Validity
+class Request(Claim):
+    """One request, with a secret id of its own.
 
+    It waits for `timeout` seconds. If that is 0, it is a single try, which waits `patience` seconds for a server.
+    """
 
-class Request:
-    """One request, with a secret id of its own. Thread-safe."""
-
-    def __init__(self, transport: Transport, terms: Terms, on_end: Callable[[Request], object]) -> None:
+    def __init__(self, share: Share, terms: Terms, timeout: float, patience: float = TRY_SECONDS) -> None:
+        super().__init__(share)
         self.name = terms.name
-        self._transport = transport
+        self.has_actor = "actor" in terms.more
         self._terms = terms
-        self._on_end = on_end
-        self._id = secrets.token_urlsafe(24)
-        self._mutex = threading.RLock()
-        self._is_unknown = True  # No server can know the request yet.
-        self._is_unused = True
-        self._grant: Grant | None = None
-        self._ending: Pending[None] | None = None
+        self._timeout = timeout
+        self._began = self._heard_at = steady()
+        self._deadline = self._began + share.skipped() + (timeout or patience)
+        self._id = os.urandom(24).hex()
+        self._mutex = _native.mutex()
+        self._is_known = False  # Whether a server may know the request.
+        self._is_asking = False
+        self._is_ending = False
+        self._timer: Timer | None = None
+        self._renewals: Renewals | None = None
 
-    def acquire(self, timeout: float) -> Grant:
-        """Blocks until the lock is held, and starts its renewals. After a failure, the request ends itself."""
-        try:
-            answer = self._wait(timeout)
-            grant = self._grant_of(answer)
-            with self._mutex:
-                if self._ending is None:
-                    self._grant = grant
-                    _background.start("validity", grant.validity.watch)
-                    _background.start("renewals", lambda: self._keep(grant))
-                    return grant
-            # The grant and the withdrawal have crossed (S9).
-            self._delete(_MAX_END_SECONDS)
-            raise self._withdrawn()
-        except BaseException as failure:
-            if isinstance(failure, ClavigerError) and not failure.maybe_applied and self._is_unknown:
-                self._on_end(self)
-            else:
-                self.end().wait(0 if isinstance(failure, UnavailableError) else ANSWER_TIMEOUT)
-            raise
-
-    def end(self, within: float = _MAX_END_SECONDS, *, unused: bool = False) -> Pending[None]:
-        """Starts to release or withdraw the request. Further calls return the same result.
-
-        A grant that is `unused` has never reached its caller, so its minimum time does not count (S15).
-        """
+    def start(self) -> None:
         with self._mutex:
-            if self._ending is not None:
-                return self._ending
-            ending = self._ending = Pending()
-            was_held = self._grant is not None and self._grant.validity.release()
-            self._is_unused = unused or self._grant is None
+            if self._is_ending:
+                return
+            is_open = self.share.admit(self)
+            if self._deadline < math.inf:
+                self._timer = self.workers.after(self._left(), self.check_deadline)
+        if not is_open:
+            self._fail(closed())
+        elif self._timeout == 0:
+            self.share.first_calls.run(functools.partial(self.ask, 0))
+        else:
+            self.share.waiters.join(self)
 
-        def finish() -> None:
-            ending.run(lambda: self._finish(was_held, within))
-
+    def ask(self, wait: float) -> None:
+        """Sends PUT until the request is held, queued or refused."""
+        with self._mutex:
+            is_needed = self._is_asking = not self._is_ending
+        if not is_needed:
+            self.share.waiters.leave(self)
+            return
         try:
-            _background.start("release", finish)
-        except RuntimeError:
-            finish()  # Python 3.12 starts no thread while the interpreter exits.
-        return ending
+            answer = self._put(wait)
+            while answer.status == 429 and answer.text("state") == "ready" and not self._is_ending:
+                answer = self._put(min(wait, SHORT_WAIT))
+            self._answered(answer)
+        except Exception as failure:
+            self._is_known |= not isinstance(failure, ClavigerError) or failure.maybe_applied
+            self._is_asking = False
+            self._fail(failure)
 
-    def abort(self, cause: str, within: float) -> Pending[None]:
+    def check_deadline(self) -> None:
+        """Ends a request whose time is up, if its own call cannot: it waits in this process, or the call hangs."""
+        left, transport = self._left(), self.share.transport
+        if self.decided.is_done or left == math.inf:
+            return
+        is_silent = -left > GRACE + 0.5 and steady() - transport.answered_at > ANSWER_TIMEOUT
+        is_overdue = left <= 0 and not self._is_asking
+        if is_silent or (is_overdue and transport.has_failed_since(self._began)):
+            self._fail(transport.unavailable(self._failed, _PERHAPS if self._is_asking else None))
+        elif is_overdue and self._timeout and self.share.waiters.is_blocked(self):
+            self._fail(self._busy(""))
+        else:
+            self._stop_timer()
+            self._timer = self.workers.after(left if left > 0 else _RECHECK, self.check_deadline)
+
+    def end(self, unused: bool = False) -> None:
+        with self._mutex:
+            if self._is_ending:
+                return
+            self._is_ending = True
+        if self.epilogue is None or self._renewals is None:
+            self._give_back(unused)
+        else:
+            self.share.jobs.run(functools.partial(self._finish_and_give_back, unused))
+
+    def abort(self, cause: str) -> None:
         """Ends the request without its holder, who is told of a loss."""
         with self._mutex:
-            if self._grant is not None:
-                self._grant.validity.lose(cause)
-            return self.end(within)
+            if self._renewals is None:
+                self.decided.set(failure=self._withdrawn())
+            elif not self._is_ending and not (self.epilogue is not None and self.epilogue.is_due):
+                self.validity.lose(cause)
+        self.end()
 
-    def _call(self, method: str, suffix: str = "", body: bytes | None = None, wait: float = 0) -> Call:
-        headers = {"Content-Type": "application/json"} if body else {}
-        return Call(method, f"requests/{self._id}{suffix}", body, headers, wait, self._id, _PERHAPS)
+    def call(self, method: str, suffix: str = "", wait: float = 0, body: bytes | None = None) -> Call:
+        return Call(method, f"requests/{self._id}{suffix}", body, _JSON if body else {}, wait, self._id, _PERHAPS)
 
-    def _wait(self, timeout: float) -> Answer:
-        """Repeats PUT until its first 200."""
-        failed = f"cannot acquire the lock {self.name!r}"
-        deadline, poll = time.monotonic() + timeout, _FIRST_POLL
+    @property
+    def _failed(self) -> str:
+        return f"cannot acquire the lock {self.name!r}"
+
+    def _left(self) -> float:
+        return self._deadline - steady() - self.share.skipped()
+
+    def _put(self, longest_wait: float) -> Answer:
+        transport = self.share.transport
 
         def put() -> Call:
-            wait = 0 if timeout == 0 else round(max(0.001, min(poll, deadline - time.monotonic())), 3)
-            fields = {"name": self.name, "ttl_seconds": self._terms.ttl, "wait_seconds": wait, **self._terms.more}
-            return self._call("PUT", body=json.dumps(fields, ensure_ascii=False).encode(), wait=wait)
+            wait = longest_wait
+            if wait > SHORT_WAIT:
+                wait = SHORT_WAIT if transport.lacks_files else round(max(SHORT_WAIT, min(wait, self._left())), 3)
+            return self.call("PUT", "", wait, self._terms.body(self.share.label, wait))
 
-        while self._ending is None:
-            within = self._transport.patience()
-            if timeout > 0:
-                within = min(within, deadline - time.monotonic())
-            answer = self._transport.send(failed, put, within, needed=lambda: self._ending is None)
-            state = answer.text("state")
-            is_queued = answer.status == 429 and state in ("queued", "ready")
-            if answer.repeated or is_queued or answer.status in (200, 500):
-                self._is_unknown = False
-            if answer.status == 200 and state == "held":
-                return answer
-            if answer.status == 423 or (is_queued and state == "queued" and time.monotonic() >= deadline):
-                waited = f" after {timeout:g} s" if timeout else ""
-                raise LockBusyError(f"the lock {self.name!r} is taken{waited}{_holders(answer)}")
-            if not is_queued and self._ending is None:
-                raise answer.refusal(failed)
-            poll = _POLL
-        raise self._withdrawn()
-
-    def _withdrawn(self) -> RejectedError:
-        return RejectedError(f"cannot acquire the lock {self.name!r}: the client was closed. The request is withdrawn")
-
-    def _grant_of(self, answer: Answer) -> Grant:
-        token, seconds = answer.fields.get("token"), self._valid_seconds(answer)
-        if not isinstance(token, int) or seconds is None:
-            raise answer.refusal(f"cannot acquire the lock {self.name!r}")
-        grant = Grant(token, Validity(self.name, answer.sent, seconds))
-        if grant.validity.remaining() == 0:
-            raise UnavailableError(
-                f"cannot acquire the lock {self.name!r}: the grant arrived after its ttl of {self._terms.ttl:g} s,"
-                " and is given back. Use a longer ttl"
-            )
-        return grant
-
-    def _valid_seconds(self, answer: Answer) -> float | None:
-        seconds = answer.fields.get("valid_seconds")
-        if answer.status == 200 and isinstance(seconds, (int, float)) and math.isfinite(seconds):
-            return min(seconds, self._terms.ttl)
-        return None
-
-    def _keep(self, grant: Grant) -> None:
-        """Renews the grant, and watches for its revocation in between. It never acquires (H4)."""
-        validity, ttl = grant.validity, self._terms.ttl
-        interval = min(ttl / 3, _MAX_RENEWAL_INTERVAL)
-        validity.pause(_FIRST_WATCH_DELAY)
-        try:
-            while (left := validity.remaining()) > 0:
-                until_renewal = left - (0.98 * ttl - interval)
-                with contextlib.suppress(UnavailableError):
-                    if until_renewal > 0.01:
-                        self._watch(grant, until_renewal)
-                    self._renew(grant)
-        except BaseException:
-            validity.lose("its renewals have failed with an internal error")
-            log.exception("cannot renew the lock %r", self.name)
-
-    def _watch(self, grant: Grant, seconds: float) -> None:
-        due = time.monotonic() + seconds
-
-        def get() -> Call:
-            wait = round(max(0, due - time.monotonic()), 3)
-            return self._call("GET", f"?wait={wait}", wait=wait)
-
-        while grant.validity.remaining() > 0 and due - time.monotonic() > 0.01:
-            try:
-                self._ask(grant, get, due - time.monotonic())
-            except UnavailableError:
-                return
-            # A server that ends the wait early must not be asked in a busy loop.
-            grant.validity.pause(min(_PAUSE, due - time.monotonic()))
-
-    def _renew(self, grant: Grant) -> None:
-        if (left := grant.validity.remaining()) > 0:
-            answer = self._ask(grant, lambda: self._call("POST", "/renew"), left)
-            seconds = self._valid_seconds(answer)
-            if seconds is not None and answer.fields.get("token") == grant.token:
-                grant.validity.extend(answer.sent, seconds)
-            grant.validity.pause(_FIRST_WATCH_DELAY if seconds is not None else _PAUSE)
-
-    def _ask(self, grant: Grant, call: Callable[[], Call], within: float) -> Answer:
-        """Makes a call about a grant, and notes a loss that the answer shows."""
-        answer = self._transport.send(
-            f"cannot renew the lock {self.name!r}",
-            call,
-            within,
-            answer_timeout=min(ANSWER_TIMEOUT, self._terms.ttl / 6),
-            needed=lambda: grant.validity.remaining() > 0,
-        )
-        if answer.status == 410:
-            grant.validity.lose(_cause_of_loss(answer))
-        elif answer.status == 200 and answer.fields.get("token", grant.token) != grant.token:
-            grant.validity.lose("the server has ended it, and has granted it anew")
+        within = min(transport.patience(self._heard_at), self._left())
+        answer = transport.send(self._failed, put, within, since=self._heard_at, needed=lambda: not self._is_ending)
+        self._heard_at = steady()
+        is_queued = answer.status == 429 and answer.text("state") in ("queued", "ready")
+        self._is_known |= answer.repeated or is_queued or answer.status in (200, 500)
         return answer
 
-    def _finish(self, was_held: bool, within: float) -> None:
-        try:
-            answer = self._delete(within)
-        finally:
-            self._on_end(self)
-        if self._grant is None or not was_held:
-            return
-        if answer is None or answer.status not in (204, 410):
-            log.warning("the release of the lock %r was not confirmed. It ends with its ttl", self.name)
-        elif answer.status == 410 and not answer.repeated:
-            self._grant.validity.lose_after_release(f"it had ended before its release: {_cause_of_loss(answer)}")
+    def _answered(self, answer: Answer) -> None:
+        state = answer.text("state")
+        if answer.status == 200 and state == "held":
+            self._hold(answer)
+        elif answer.status == 423:
+            raise self._busy(_holders(answer))
+        elif answer.status != 429 or state not in ("queued", "ready"):
+            raise answer.refusal(self._failed)
+        elif self._left() <= 0 or not self._timeout:
+            raise self._busy("")
+        else:
+            self._is_asking = False
+            self.share.waiters.queued(self)
 
-    def _delete(self, within: float) -> Answer | None:
-        call = self._call("DELETE", "?unused=true" if self._is_unused else "")
-        # The lease stands still while the server is down, so the release is repeated beyond the ttl.
+    def _hold(self, answer: Answer) -> None:
+        token, seconds = answer.fields.get("token"), valid_seconds(answer, self._terms.ttl)
+        if not isinstance(token, int) or seconds is None:
+            raise answer.refusal(self._failed)
+        renewals = Renewals(self, self.call, self._terms.ttl, answer.sent, seconds)
+        if renewals.validity.remaining() == 0:
+            raise UnavailableError(
+                f"{self._failed}: the grant arrived after its ttl of {self._terms.ttl:g} s, and is given back."
+                " Use a longer ttl"
+            )
+        with self._mutex:
+            has_crossed = self._is_ending
+            if not has_crossed and not self.decided.is_done:
+                self.token, self.validity, self._renewals = token, renewals.validity, renewals
+                renewals.start()
+        if has_crossed:
+            # The grant and the withdrawal have crossed (S9).
+            self.share.withdrawals.submit(functools.partial(self._delete, True, steady()))
+        self._stop_timer()
+        self.share.waiters.leave(self)
+        if self._renewals is not None:
+            self.decided.set()
+
+    def _fail(self, failure: Exception) -> None:
+        with self._mutex:
+            if self._renewals is not None:
+                return
+            self.decided.set(failure=failure)
+        self.submit(self.withdraw)
+
+    def _busy(self, holders: str) -> LockBusyError:
+        waited = f" after {self._timeout:g} s" if self._timeout else ""
+        return LockBusyError(f"the lock {self.name!r} is taken{waited}{holders}")
+
+    def _withdrawn(self) -> RejectedError:
+        return RejectedError(f"{self._failed}: the client was closed. The request is withdrawn")
+
+    def _stop_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def _finish_and_give_back(self, unused: bool) -> None:
         try:
-            return self._transport.send("cannot release", lambda: call, min(within, self._transport.patience()))
+            if self.epilogue is not None:
+                self.epilogue.finish()
+        finally:
+            self.submit(functools.partial(self._give_back, unused))
+
+    def _give_back(self, unused: bool) -> None:
+        if self._renewals is not None:
+            self.share.releases.run(functools.partial(self._release, self._renewals.stop(), unused, steady()))
+            return
+        self._stop_timer()
+        if not self.decided.is_done:
+            self.decided.set(failure=self._withdrawn())
+        self.share.waiters.leave(self)
+        if self._is_asking or self._is_known:
+            self.share.withdrawals.run(functools.partial(self._release, False, True, steady()))
+        else:
+            self._forget()
+
+    def _release(self, was_held: bool, unused: bool, since: float) -> None:
+        try:
+            answer = self._delete(unused, since)
+            if was_held and (answer is None or answer.status not in (204, 410)):
+                self.workers.warn("the release of the lock %r was not confirmed. It ends with its ttl", self.name)
+            elif was_held and answer is not None and answer.status == 410 and not answer.repeated:
+                self.validity.lose_after_release(f"it had ended before its release: {cause_of_loss(answer)}")
+        finally:
+            self._forget()
+
+    def _forget(self) -> None:
+        self.share.members.discard(self)
+        self.share.waiters.released(self.name)
+        if self._renewals is not None:
+            self.validity.settled.set()
+        self.ended.set()
+
+    def _delete(self, unused: bool, since: float) -> Answer | None:
+        call, transport = self.call("DELETE", "?unused=true" if unused else ""), self.share.transport
+        # The lease stands still while the server is down, so the release is repeated beyond the ttl.
+        within = min(_MAX_END_SECONDS, transport.patience(since))
+        try:
+            return transport.send("cannot release", lambda: call, within, since=since)
         except UnavailableError:
             return None
-
-
-def _cause_of_loss(answer: Answer) -> str:
-    # The server's message asks for a DELETE, which this client sends by itself.
-    return "an administrator has revoked it" if answer.text("code") == "revoked" else answer.reason
 
 
 def _holders(answer: Answer) -> str:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from . import _arguments
 from ._errors import RejectedError
-from ._records import MAX_KEY_LENGTH, Record
+from ._store import MAX_KEY_LENGTH, Record
 
 _PREFIX = ".claviger/once/"
 _FORMAT = 1

@@ -67,7 +67,8 @@ def _url_text(url: object) -> str:
         url = _variable("CLAVIGER_URL")
         if url is None:
             raise ValueError(
-                f"no server is named. Pass a URL such as http://HOST:{_url.HTTP_PORT}, or set CLAVIGER_URL"
+                f"no server is named. Pass a URL such as http://HOST:{_url.HTTP_PORT}, or set CLAVIGER_URL to the"
+                " name of the host, which also serves the command line"
             )
     if isinstance(url, (list, tuple)) and all(isinstance(each, str) for each in url):
         url = ",".join(url)

@@ -2,162 +2,183 @@
 
 from __future__ import annotations
 
-import base64
-import http.client
+import _socket
+import errno
 import math
 import random
-import socket
 import ssl
-import time
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from typing import NamedTuple
 
-from ._answer import NOTHING, PERHAPS, Answer
-from ._clock import Instant
-from ._connections import Connections
+from . import _native
+from ._answer import NOTHING, Answer, Call
+from ._clock import steady
+from ._connections import BrokenExchange, Network
 from ._errors import UnavailableError
 from ._settings import Settings
-from ._url import Server
+from ._url import HTTP_PORT, Server
 
 ANSWER_TIMEOUT = 4.0
 """The time after which a call moves on to the next server. Except in a burst, a server answers within 3 s."""
+GRACE = 3.0
+"""The time by which a call may exceed its limit, so that each server gets its turn."""
 
-_GRACE = 3.0
 _MAX_PAUSE = 0.25
-_MAX_BODY_BYTES = 4 << 20
 _TRY_AGAIN = (408, 502, 503, 504)
+_FILES_PAUSE = 5.0
+_NO_FILES = "this process has too many open files. Close some, or raise the limit with 'ulimit -n'"
+# The application's generator may be seeded.
+_random = random.Random()
 
 
-@dataclass(frozen=True, repr=False)
-class Call:
-    method: str
-    path: str
-    body: bytes | None = None
-    headers: Mapping[str, str] = field(default_factory=dict)
-    wait: float = 0
-    """The time for which the server may keep the call waiting."""
-    secret: str = ""
-    """A part of the path that no message may show."""
-    perhaps: str = PERHAPS
-    """The end of the error's message if the call may have taken effect."""
+class _NoAnswer(NamedTuple):
+    reason: str
+    sent: bool
+    timed_out: bool = False
+    lasting: bool = False
 
 
-class _NoAnswer(Exception):
-    def __init__(self, reason: str, *, sent: bool, timed_out: bool = False, lasting: bool = False) -> None:
-        super().__init__(reason)
-        self.sent, self.timed_out, self.lasting = sent, timed_out, lasting
+class Outage(NamedTuple):
+    """A time in which every server has failed, and none has answered."""
+
+    began: float
+    latest: float
+    cause: str
 
 
 class Transport:
-    """Stays with the server that has answered last. Thread-safe."""
+    """Stays with the server that has answered last. Thread-safe. `send` blocks, so it needs a lane."""
 
-    def __init__(self, settings: Settings) -> None:
-        self.connections = Connections(settings.tls)
+    def __init__(self, settings: Settings, network: Network) -> None:
+        self.network = network
+        self.outage: Outage | None = None
+        self.answered_at = -math.inf
         self._settings = settings
         self._current = 0
-        self._has_answered = False
-        self._headers = {"User-Agent": "claviger-python"}
-        if settings.password is not None:
-            self._headers["Authorization"] = "Basic " + base64.b64encode(f":{settings.password}".encode()).decode()
+        self._lacked_files_at = -math.inf
 
-    def patience(self) -> float:
-        """Returns how long a call is repeated. A server that has answered before is probably only restarting."""
-        return self._settings.reconnect_timeout if self._has_answered else self._settings.connect_timeout
+    @property
+    def lacks_files(self) -> bool:
+        """Whether the process has just failed to open a connection. Then no call should occupy one for long."""
+        return steady() - self._lacked_files_at < _FILES_PAUSE
+
+    def patience(self, since: float) -> float:
+        """Returns how long a call is still repeated. A server that has answered before is probably only restarting.
+
+        The time that the call has spent in this process, from `since`, counts only during an outage.
+        """
+        settings, outage = self._settings, self.outage
+        limit = settings.connect_timeout if self.answered_at == -math.inf else settings.reconnect_timeout
+        return limit if outage is None else limit - (steady() - max(since, outage.began))
+
+    def has_failed_since(self, since: float) -> bool:
+        outage = self.outage
+        return outage is not None and outage.latest >= since
+
+    def unavailable(self, failed: str, perhaps: str | None = None) -> UnavailableError:
+        """Returns the error for a call that others have shown to be hopeless."""
+        outage = self.outage
+        silent = dict.fromkeys(self._settings.servers, "no answer in time")
+        return _unavailable(failed, _cause(silent) if outage is None else outage.cause, perhaps)
 
     def send(
         self,
         failed: str,
         make_call: Callable[[], Call],
-        within: float = math.inf,
+        within: float,
         *,
+        since: float = math.inf,
         answer_timeout: float = ANSWER_TIMEOUT,
         needed: Callable[[], bool] = lambda: True,
     ) -> Answer:
         """Returns the first answer, or raises UnavailableError with a message that begins with `failed`.
 
-        The call is repeated for `within` seconds, by default for `patience()`, and only while it is `needed`. Each
-        server gets its turn, if that takes at most 3 s longer.
+        The call is repeated for `within` seconds, and only while it is `needed`. Without any time left, it is sent
+        once, unless other calls have failed since the time `since`.
         """
-        servers = self._settings.servers
-        deadline = time.monotonic() + (self.patience() if within == math.inf else within)
+        if within <= 0 and self.has_failed_since(since):
+            raise self.unavailable(failed)
+        servers, began = self._settings.servers, steady()
+        deadline = began + within
         reasons: dict[Server, str] = {}
         lasting: set[Server] = set()
         repeated, pause = False, 0.02
         while True:
-            timed_out, first = False, self._current
+            timed_out, first, round_began = False, self._current, steady()
             for turn in range(len(servers)):
                 call, index = make_call(), (first + turn) % len(servers)
-                share = (deadline + _GRACE - time.monotonic() - min(call.wait, _GRACE)) / (len(servers) - turn)
-                try:
-                    answer = self._exchange(servers[index], call, max(0.1, min(answer_timeout, share)), repeated)
-                except _NoAnswer as failure:
-                    reasons[servers[index]] = str(failure)
-                    repeated |= failure.sent
-                    timed_out |= failure.timed_out
-                    if failure.lasting:
-                        lasting.add(servers[index])
-                    if self._current == index:
-                        self._current = (index + 1) % len(servers)
-                else:
-                    self._current, self._has_answered = index, True
-                    return answer
+                share = (max(deadline, began) + GRACE - steady() - min(call.wait, GRACE)) / (len(servers) - turn)
+                result = self._exchange(servers[index], call, max(0.1, min(answer_timeout, share)), repeated)
+                if isinstance(result, Answer):
+                    self._current, self.answered_at, self.outage = index, steady(), None
+                    return result
+                reasons[servers[index]] = result.reason
+                repeated |= result.sent
+                timed_out |= result.timed_out
+                if result.lasting:
+                    lasting.add(servers[index])
+                if self._current == index and result.reason != _NO_FILES:
+                    self._current = (index + 1) % len(servers)
                 if not needed():
                     break
+            else:
+                if self.answered_at < round_began:
+                    now, outage = steady(), self.outage
+                    self.outage = Outage(now if outage is None else outage.began, now, _cause(reasons))
             if timed_out:
                 answer_timeout *= 2  # The servers may only be slow (L10).
-            time.sleep(max(0, min(pause * random.uniform(0.5, 1), deadline - time.monotonic())))
+            _native.sleep(min(pause * _random.uniform(0.5, 1), deadline - steady()))
             pause = min(2 * pause, _MAX_PAUSE)
-            if time.monotonic() >= deadline or lasting == set(servers) or not needed():
-                maybe = repeated and call.method != "GET"
-                effect = call.perhaps if maybe else NOTHING
-                causes = "; ".join(f"{server}: {reason}" for server, reason in reasons.items())
-                raise UnavailableError(f"{failed}: no server is available ({causes}). {effect}", maybe_applied=maybe)
+            if steady() >= deadline or lasting == set(servers) or not needed():
+                raise _unavailable(failed, _cause(reasons), call.perhaps if repeated and call.method != "GET" else None)
 
-    def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
-        connection = None
+    def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer | _NoAnswer:
         try:
-            connection = self.connections.take(server, timeout)
-            connection.sock.settimeout(timeout + call.wait)
-            sent = Instant.now()
-            connection.request(
-                call.method, f"{server.path}/api/v1/{call.path}", call.body, {**self._headers, **call.headers}
-            )
-            with connection.getresponse() as response:
-                body = response.read(_MAX_BODY_BYTES)
-                if response.length or response.read(1):
-                    raise http.client.IncompleteRead(b"")
-        except BaseException as failure:
-            if connection is not None:
-                self.connections.discard(connection)
-            if not isinstance(failure, (OSError, http.client.HTTPException)):
-                raise
-            self.connections.discard_idle(server)
-            raise self._no_answer(failure, sent=connection is not None) from None
-        self.connections.give_back(server, connection)
-        if call.secret:
-            body = body.replace(call.secret.encode(), b"ID")
-        answer = Answer(server, response.status, body, response.getheader("ETag", ""), sent, repeated)
-        if answer.status in _TRY_AGAIN:
-            raise _NoAnswer(answer.reason, sent=True)
-        return answer
+            answer = self.network.exchange(server, call, timeout, repeated)
+        except BrokenExchange as broken:
+            return self._no_answer(server, broken.cause, broken.sent)
+        return _NoAnswer(answer.reason, sent=True) if answer.status in _TRY_AGAIN else answer
 
-    def _no_answer(self, failure: Exception, *, sent: bool) -> _NoAnswer:
+    def _no_answer(self, server: Server, failure: Exception, sent: bool) -> _NoAnswer:
         """Describes a failure without the texts of `http.client`, which can quote the call."""
         if isinstance(failure, ssl.SSLCertVerificationError):
-            reason = (
-                f"its certificate is not trusted, {failure.verify_message.rstrip('.')}. Check the host name and tls_ca"
+            cause = getattr(failure, "verify_message", str(failure)).rstrip(".")
+            return _NoAnswer(
+                f"its certificate is not trusted, {cause}. Check the host name and tls_ca", sent, lasting=True
             )
-            return _NoAnswer(reason, sent=sent, lasting=True)
         if isinstance(failure, ConnectionRefusedError):
-            return _NoAnswer("connection refused. Is 'claviger serve' running, with this HTTP port?", sent=sent)
-        if isinstance(failure, (TimeoutError, socket.timeout)):
-            return _NoAnswer("no answer in time", sent=sent, timed_out=True)
+            usual = f" Its default is {HTTP_PORT}" if server.port in (80, 443) else ""
+            return _NoAnswer(f"connection refused. Is 'claviger serve' running, with this HTTP port?{usual}", sent)
+        if isinstance(failure, (TimeoutError, _socket.timeout)):
+            return _NoAnswer("no answer in time", sent, timed_out=True)
         if isinstance(failure, ssl.SSLError):
             reason = f"TLS failed, {failure.reason or 'connection closed'}"
         elif isinstance(failure, OSError):
+            if failure.errno in (errno.EMFILE, errno.ENFILE) or (not sent and _cannot_open_a_socket()):
+                self._lacked_files_at = steady()
+                return _NoAnswer(_NO_FILES, sent)
             reason = failure.strerror or "connection closed"
         else:
             reason = "its answer is incomplete, or is not HTTP"
-        if not self._has_answered and (sent or isinstance(failure, ssl.SSLError)):
+        if self.answered_at == -math.inf and (sent or isinstance(failure, ssl.SSLError)):
             reason += ". Check that this is the HTTP port, and whether it needs TLS or a client certificate"
-        return _NoAnswer(reason, sent=sent)
+        return _NoAnswer(reason, sent)
+
+
+def _cannot_open_a_socket() -> bool:
+    """Without a free descriptor, the resolver reports an unknown host."""
+    try:
+        _socket.socket().close()
+    except OSError as failure:
+        return failure.errno in (errno.EMFILE, errno.ENFILE)
+    return False
+
+
+def _cause(reasons: dict[Server, str]) -> str:
+    if set(reasons.values()) == {_NO_FILES}:
+        return _NO_FILES
+    return f"no server is available ({'; '.join(f'{server}: {reason}' for server, reason in reasons.items())})"
+
+
+def _unavailable(failed: str, cause: str, perhaps: str | None) -> UnavailableError:
+    return UnavailableError(f"{failed}: {cause}. {perhaps or NOTHING}", maybe_applied=perhaps is not None)

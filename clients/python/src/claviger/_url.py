@@ -6,6 +6,7 @@ import re
 import urllib.parse
 from dataclasses import dataclass
 
+from ._mistakes import warn
 from ._values import clean
 
 HTTP_PORT = 3145
@@ -54,6 +55,10 @@ def parse(text: str, http_port: str | None) -> Url:
     servers = tuple(_server(scheme, entry, http_port) for entry in entries)
     if scheme == "claviger" and len(set(servers)) < len({entry.group("host", "ipv6", "port") for entry in entries}):
         raise ValueError(f"the URL names several servers on one host, but not their HTTP ports. {_FORM}")
+    if scheme != "claviger" and any(entry["port"] for entry in entries):
+        for entry, server in zip(entries, servers):
+            if not entry["port"]:
+                warn(f"{server.host} has no port in the URL, so it gets {server.port}. Write a port for each server")
     return Url(scheme, servers, _options(query))
 
 

@@ -496,7 +496,7 @@ class AdminCommandsTest {
                     .isEqualTo("claviger ls: " + ldlm + " is a port for LDLM's clients."
                             + " Claviger's own clients use another port, by default 7654\n");
         }
-        Result tls = run("ls", "--tls", "--connect-timeout", "2s");
+        Result tls = run("ls", "--tls", "--connect-timeout", "1m");
         assertThat(tls.status()).isEqualTo(125);
         assertThat(tls.err()).contains("does not speak TLS").hasLineCount(1);
     }

@@ -24,10 +24,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code claviger certs} and {@code claviger doctor} with the files that {@code certs init} makes. */
+@Tag("full") // makes certificates for each test
 class DoctorTest {
     @TempDir
     private Path home;

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests servers that keep their state on disk. They run as processes that are killed and started again. */
+@Tag("full") // starts and kills servers
 class DurableServerE2eTest {
     @TempDir
     private Path folder;
@@ -71,7 +72,6 @@ class DurableServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void L3_textClientsLoseTheirLocksAtARestart() throws Exception {
         try (Program first = serve().awaitOut("ready")) {
             assertThat(Program.ask(port, "lock,name:a,half-close:keep")).startsWith("ok");
@@ -106,7 +106,6 @@ class DurableServerE2eTest {
 
     /** An acceptance test that the original server fails: it loses all locks at TERM. */
     @ParameterizedTest
-    @Tag("full")
     @ValueSource(strings = {"KILL", "TERM"})
     void S12_locksOfLdlmClientsSurviveARestartWithAStateFile(String signal) throws Exception {
         LockResponse held;
@@ -147,7 +146,6 @@ class DurableServerE2eTest {
     }
 
     @Test
-    @Tag("full")
     void aBackupBringsBackRecords_andNoLocks() throws Exception {
         String file = folder.resolve("backup").toString();
         String data = folder.resolve("data").toString();

@@ -20,16 +20,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Locks that are granted at once. The test controls their validity and their loss. */
+/** Locks that are granted at once. The test controls their loss, and their time, which stands still otherwise. */
 public final class FakeLocks implements LockBackend {
     private static final long FOR_EVER = Long.MAX_VALUE;
 
     final AtomicInteger renewals = new AtomicInteger();
+
+    /** How often a lease was asked for its validity. */
+    final AtomicInteger looks = new AtomicInteger();
+
     private final List<FakeLease> leases = new ArrayList<>();
     private final Optional<Duration> renewedTo;
     private boolean closed;
+    private volatile LongSupplier clock = () -> 0;
     private volatile Runnable beforeListening = () -> {};
     private volatile Runnable beforeRelease = () -> {};
 
@@ -108,6 +114,17 @@ public final class FakeLocks implements LockBackend {
         leases.forEach(lease -> lease.reachable = false);
     }
 
+    /** Lets time pass for the leases. */
+    void pass(Duration time) {
+        long now = clock.getAsLong() + time.toNanos();
+        clock = () -> now;
+    }
+
+    /** Lets the leases read another clock, in nanoseconds. */
+    void useClock(LongSupplier nanos) {
+        clock = nanos;
+    }
+
     synchronized boolean allReleased() {
         return closed && !leases.isEmpty() && leases.stream().allMatch(lease -> lease.closed);
     }
@@ -131,7 +148,7 @@ public final class FakeLocks implements LockBackend {
             this.name = name;
             this.token = token;
             this.length = length;
-            this.endNanos = length.map(l -> System.nanoTime() + l.toNanos()).orElse(0L);
+            this.endNanos = length.map(l -> clock.getAsLong() + l.toNanos()).orElse(0L);
         }
 
         @Override
@@ -166,10 +183,11 @@ public final class FakeLocks implements LockBackend {
 
         @Override
         public synchronized Duration validity() {
+            looks.incrementAndGet();
             if (reason != null) {
                 return Duration.ZERO;
             }
-            return Duration.ofNanos(length.isEmpty() ? FOR_EVER : Math.max(0, endNanos - System.nanoTime()));
+            return Duration.ofNanos(length.isEmpty() ? FOR_EVER : Math.max(0, endNanos - clock.getAsLong()));
         }
 
         @Override
@@ -204,7 +222,7 @@ public final class FakeLocks implements LockBackend {
         public CompletableFuture<Void> renewAsync() {
             renewals.incrementAndGet();
             if (reachable) {
-                length.ifPresent(l -> endNanos = System.nanoTime() + l.toNanos());
+                length.ifPresent(l -> endNanos = clock.getAsLong() + l.toNanos());
             }
             return CompletableFuture.completedFuture(null);
         }

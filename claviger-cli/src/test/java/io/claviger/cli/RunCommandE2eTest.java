@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -198,6 +199,7 @@ class RunCommandE2eTest {
     }
 
     @Test
+    @Tag("full") // RunLossE2eTest has the same in virtual time
     void leaseIsRenewed_alsoWithALongGrace() throws Exception {
         // Without an early renewal, the command would get TERM after 1.9 s. The client itself renews after 2 s.
         InJvm run = run("--lease=6s", "--grace=4s", "n", "--", "sleep", "3");

@@ -10,7 +10,6 @@ import io.claviger.cli.process.ToolProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -21,6 +20,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the loss of a lock while a real command runs. The test controls the lock. */
 class RunLossE2eTest {
+    /** Longer than a test waits, so a command that has ended did not need its grace. */
+    private static final Duration GRACE = ToolProcess.LIMIT.multipliedBy(2);
+
+    private static final String LONG_GRACE = "--grace=" + GRACE.toSeconds() + "s";
+
+    /** The validity beyond the grace. It is short, so that the tool looks at its lock often. */
+    private static final Duration SPARE = Duration.ofMillis(200);
+
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
@@ -78,14 +85,12 @@ class RunLossE2eTest {
         "SESSION_LOST, the server does not know the session any more"
     })
     void lossStopsTheCommandAndAllItStarted(LossReason reason, String words) throws Exception {
-        FakeLocks locks = new FakeLocks(Duration.ofMinutes(1));
-        InJvm run = run(locks, family());
+        FakeLocks locks = new FakeLocks(Duration.ofHours(1));
+        InJvm run = run(locks, family(), LONG_GRACE);
         untilFamily(4);
-        long start = System.nanoTime();
         locks.lose(reason);
 
         assertStopped(run, locks);
-        assertThat(since(start)).isLessThan(Duration.ofSeconds(4));
         assertThat(run.err()).isEqualTo("claviger run: lost 'n' (" + words + "). Stopping the command\n");
     }
 
@@ -98,9 +103,33 @@ class RunLossE2eTest {
         locks.lose(LossReason.REVOKED);
 
         assertStopped(run, locks);
-        assertThat(since(start)).isBetween(Duration.ofSeconds(1), Duration.ofSeconds(4));
-        assertThat(ToolProcess.read(directory.resolve("log"))).isEqualTo("term\n");
+        assertThat(since(start)).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
         assertThat(run.err()).hasLineCount(2).contains("still running 1 s after TERM, sending KILL: [");
+    }
+
+    @Test
+    void afterARevocationTheCommandGetsTermFirst_andRunsOnInItsGrace() throws Exception {
+        FakeLocks locks = new FakeLocks();
+        InJvm run = run(locks, stubborn(), LONG_GRACE);
+        untilFamily(1);
+        locks.lose(LossReason.REVOKED);
+        untilItRunsOnAfterTerm();
+        assertThat(locks.allReleased()).isFalse();
+        ProcessHandle.of(ToolProcess.survivors(pids()).get(0)).orElseThrow().destroyForcibly();
+        assertStopped(run, locks);
+    }
+
+    private void untilItRunsOnAfterTerm() throws Exception {
+        ToolProcess.until(
+                "it got TERM", () -> ToolProcess.read(directory.resolve("log")).equals("term\n"));
+        Files.deleteIfExists(lifeSign());
+        ToolProcess.until("it runs on", () -> Files.exists(lifeSign()));
+    }
+
+    /** Waits until the tool has acted on the current validity. It asks up to three times in each of its turns. */
+    private static void untilLooked(FakeLocks locks) throws InterruptedException {
+        int enough = locks.looks.get() + 10;
+        ToolProcess.until("the tool has looked at its lock", () -> locks.looks.get() > enough);
     }
 
     @Test
@@ -116,34 +145,54 @@ class RunLossE2eTest {
     @ParameterizedTest
     @EnumSource(names = {"EXPIRED", "SUSPENDED"})
     void validityThatIsOverLeavesNoGrace(LossReason reason) throws Exception {
-        FakeLocks locks = new FakeLocks(Duration.ofMinutes(1));
-        InJvm run = run(locks, stubborn(), "--grace=30s");
+        FakeLocks locks = new FakeLocks(Duration.ofHours(1));
+        InJvm run = run(locks, stubborn(), LONG_GRACE);
         untilFamily(1);
-        long start = System.nanoTime();
         locks.lose(reason);
 
         assertStopped(run, locks);
-        assertThat(since(start)).isLessThan(Duration.ofSeconds(10));
         assertThat(directory.resolve("log")).doesNotExist();
     }
 
     @Test
     void S7_lockThatCannotBeRenewed_termAGraceBeforeItsEnd_andGoneAtItsEnd() throws Exception {
-        FakeLocks locks = new FakeLocks(Duration.ofSeconds(6));
-        InJvm run = run(locks, stubborn(), "--grace=2s");
+        FakeLocks locks = new FakeLocks(GRACE.plus(SPARE));
+        InJvm run = run(locks, stubborn(), LONG_GRACE);
         untilFamily(1);
         locks.becomeUnreachable();
-        Instant latestEnd = Instant.now().plusSeconds(6);
+        locks.pass(SPARE.minusMillis(1));
+        untilLooked(locks);
+        assertThat(run.err()).isEmpty();
+
+        locks.pass(Duration.ofMillis(1));
+        untilItRunsOnAfterTerm();
+        locks.pass(GRACE.minusSeconds(1));
+        untilLooked(locks);
+        assertThat(ToolProcess.survivors(pids())).hasSize(1);
+
+        locks.pass(Duration.ofMillis(950));
         assertStopped(run, locks);
-        // The times come from the command's files, because this test may be delayed on a busy machine.
-        Instant term = Files.getLastModifiedTime(directory.resolve("log")).toInstant();
-        Instant lastSign = Files.getLastModifiedTime(lifeSign()).toInstant();
-        assertThat(term).isBefore(lastSign);
-        assertThat(lastSign).as("time of its end").isBefore(latestEnd);
-        // On a busy machine, a third line reports that the lease has ended.
         assertThat(run.err())
                 .startsWith("claviger run: 'n' could not be renewed in time. Stopping the command\n")
-                .contains("sending KILL: [");
+                .contains("sending KILL: [")
+                .hasLineCount(2);
+    }
+
+    @Test
+    void leaseIsRenewedEarly_ifTheGraceIsLong() throws Exception {
+        FakeLocks locks = new FakeLocks(GRACE.plus(SPARE));
+        Path go = directory.resolve("go");
+        InJvm run = run(locks, "echo $$ >" + pids() + "; until [ -e " + go + " ]; do sleep 0.05; done", LONG_GRACE);
+        untilFamily(1);
+        for (int i = 0; i < 2; i++) {
+            int before = locks.renewals.get();
+            locks.pass(SPARE.minusMillis(1));
+            ToolProcess.until("it is renewed", () -> locks.renewals.get() > before);
+            untilLooked(locks);
+        }
+        Files.createFile(go);
+        assertThat(run.status()).as(run.err()).isZero();
+        assertThat(run.err()).isEmpty();
     }
 
     @Test
@@ -161,10 +210,11 @@ class RunLossE2eTest {
 
     @Test
     void commandThatEndsInTheGrace_isStill122() throws Exception {
-        FakeLocks locks = new FakeLocks(Duration.ofSeconds(6));
-        InJvm run = run(locks, family(), "--grace=2s");
+        FakeLocks locks = new FakeLocks(GRACE.plus(SPARE));
+        InJvm run = run(locks, family(), LONG_GRACE);
         untilFamily(4);
         locks.becomeUnreachable();
+        locks.pass(SPARE);
         assertStopped(run, locks);
         assertThat(run.err()).isEqualTo("claviger run: 'n' could not be renewed in time. Stopping the command\n");
     }

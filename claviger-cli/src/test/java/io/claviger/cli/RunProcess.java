@@ -12,7 +12,8 @@ import java.time.Duration;
 
 /**
  * Runs {@code claviger} with {@link FakeLocks}. The system property {@code validity} sets the validity of the locks.
- * They are revoked as soon as the file exists that the property {@code revoke} names.
+ * They are revoked as soon as the file exists that the property {@code revoke} names. They have expired, without
+ * a notice, as soon as the file of the property {@code expire} exists.
  */
 final class RunProcess {
     private RunProcess() {}
@@ -21,6 +22,8 @@ final class RunProcess {
     public static void main(String[] args) {
         Duration validity = Durations.parse(System.getProperty("validity", "1h"));
         FakeLocks locks = new FakeLocks(validity);
+        Path expire = Path.of(System.getProperty("expire", "/none"));
+        locks.useClock(() -> Files.exists(expire) ? validity.toNanos() : 0);
         Thread revoker = new Thread(() -> revokeOnce(locks, Path.of(System.getProperty("revoke", "/none"))));
         revoker.setDaemon(true);
         revoker.start();

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.claviger.cli.process.ToolProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -108,22 +107,25 @@ class RunProcessE2eTest {
         Path pids = file("pids");
         List<String> words = command(
                 "run",
-                "--grace=1s",
+                "--grace=4m",
                 "n",
                 "--",
                 "sh",
                 "-c",
                 "trap 'echo term >" + file("log") + "' TERM; echo $$ >" + pids + "; while :; do sleep 0.05; done");
-        words.add(1, "-Dvalidity=3s");
+        // The grace is longer than the test waits, and the tool must look at its lock every 100 ms.
+        words.addAll(1, List.of("-Dvalidity=240200ms", "-Dexpire=" + file("expire")));
         try (ToolProcess run = ToolProcess.start(directory, words)) {
             ToolProcess.until("it runs", () -> ToolProcess.survivors(pids).size() == 1);
             run.signal("STOP");
-            Thread.sleep(3_500);
+            Path stat = Path.of("/proc", String.valueOf(run.handle().pid()), "stat");
+            ToolProcess.until(
+                    "it is stopped",
+                    () -> !Files.exists(stat) || ToolProcess.read(stat).contains(") T "));
+            Files.createFile(file("expire"));
             assertThat(ToolProcess.survivors(pids)).hasSize(1);
-            long start = System.nanoTime();
             run.signal("CONT");
             assertThat(run.status()).as(run.err()).isEqualTo(122);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(4));
             assertThat(ToolProcess.survivors(pids)).isEmpty();
             assertThat(file("log")).doesNotExist();
             assertThat(run.err())

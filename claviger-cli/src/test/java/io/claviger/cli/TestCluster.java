@@ -113,7 +113,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    private String uri(String... names) {
+    String uri(String... names) {
         return Stream.of(names)
                 .map(name -> "127.0.0.1:" + ports.get(name))
                 .collect(Collectors.joining(",", "claviger://", "?connect-timeout=60s"));

@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class AdminConnection implements Connector.Listener {
     /** The limit for a ping that lets the caller wait for a silent server, too. */
     static final long NO_PING_LIMIT = Long.MAX_VALUE;
+
+    private static final long POLL_NANOS = 1_000_000_000L;
 
     private final Connector connector;
     private final ServerAddress server;
@@ -163,6 +166,32 @@ final class AdminConnection implements Connector.Listener {
      * @param pingNanos how long a ping may stay unanswered meanwhile
      */
     Response ask(LongFunction<Request> form, long limitNanos, long pingNanos) throws EndedException {
+        CompletableFuture<Response> answer = begin(form);
+        await(answer, limitNanos, pingNanos);
+        return answer.join();
+    }
+
+    /**
+     * Sends a request that may take long, and waits for its response.
+     *
+     * @param limitNanos how long to wait after the request, and after each sign that it is under way
+     * @param isUnderWay called once a second, and may block
+     */
+    Response askWhile(LongFunction<Request> form, long limitNanos, BooleanSupplier isUnderWay) throws EndedException {
+        CompletableFuture<Response> answer = begin(form);
+        long end = System.nanoTime() + limitNanos;
+        while (!arrives(answer, POLL_NANOS)) {
+            if (System.nanoTime() - end > 0) {
+                throw giveUp();
+            }
+            if (isUnderWay.getAsBoolean()) {
+                end = System.nanoTime() + limitNanos;
+            }
+        }
+        return answer.join();
+    }
+
+    private CompletableFuture<Response> begin(LongFunction<Request> form) {
         StackReserve.check();
         CompletableFuture<Response> answer = new AnswerFuture<>(connector);
         connector.execute(() -> {
@@ -176,8 +205,7 @@ final class AdminConnection implements Connector.Listener {
             pending.put(number, answer);
             send(form.apply(number));
         });
-        await(answer, limitNanos, pingNanos);
-        return answer.join();
+        return answer;
     }
 
     /** Returns when the server has answered a ping, or at once if it answers none. */

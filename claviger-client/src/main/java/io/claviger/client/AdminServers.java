@@ -11,7 +11,10 @@ import io.claviger.spi.Refusals;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 
 /**
@@ -36,6 +39,7 @@ final class AdminServers {
     private final ClientSettings settings;
     private final Connector connector;
     private final boolean several;
+    private final Set<AdminConnection> longChanges = ConcurrentHashMap.newKeySet();
 
     /** All fields below are guarded by this. */
     private final ServerChoice servers;
@@ -83,6 +87,27 @@ final class AdminServers {
      */
     Response change(LongFunction<Request> form, long limitNanos) throws EndedException {
         return unlessDenied(running().ask(form, limitNanos, AdminConnection.NO_PING_LIMIT));
+    }
+
+    /**
+     * Sends a change like the other method, but on a connection of its own, because a server answers the requests of a connection in
+     * their order. See {@link AdminConnection#askWhile}.
+     */
+    Response longChange(LongFunction<Request> form, long limitNanos, BooleanSupplier isUnderWay) throws EndedException {
+        AdminConnection own;
+        try {
+            long timeout = settings.connectTimeout().toNanos();
+            own = AdminConnection.open(connector, running().server(), settings, timeout, AdminConnection.NO_PING_LIMIT);
+        } catch (EndedException nothingSent) {
+            throw nothingSent.toUser();
+        }
+        longChanges.add(own);
+        try {
+            return unlessDenied(own.askWhile(form, limitNanos, isUnderWay));
+        } finally {
+            longChanges.remove(own);
+            own.close();
+        }
     }
 
     private static Response unlessDenied(Response response) {
@@ -209,6 +234,7 @@ final class AdminServers {
     }
 
     synchronized void close() {
+        longChanges.forEach(AdminConnection::close);
         connection.close();
     }
 }

@@ -216,9 +216,6 @@ public final class RemoteAdmin implements AutoCloseable {
     /** Timeout for a response. */
     private static final long ANSWER_NANOS = 30_000_000_000L;
 
-    /** A new node gets all data before it is a member. The server gives up after a minute. */
-    private static final long MEMBERS_NANOS = 65_000_000_000L;
-
     private static final int NO_WAITERS = 0;
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
@@ -343,12 +340,12 @@ public final class RemoteAdmin implements AutoCloseable {
     public record Node(String name, String address, String state) {}
 
     /**
-     * Returns the nodes of the server's cluster.
+     * Returns the nodes of the server's cluster. The state of a node that is still being added begins with {@code joins:}.
      *
      * @throws RejectedException if the server is not a node of a cluster
      */
     public List<Node> nodes() {
-        return nodesIn(servers.query(ManageNodes::list, MEMBERS_NANOS));
+        return nodesIn(servers.query(ManageNodes::list, MemberRequests.LIMIT_NANOS));
     }
 
     /**
@@ -361,35 +358,41 @@ public final class RemoteAdmin implements AutoCloseable {
         return nodes(NodesSeen.of(failure));
     }
 
+    /** Adds a member like {@link #letIn(String, String, Consumer)}, without reports of its progress. */
+    public List<Node> letIn(String node, String address) {
+        return letIn(node, address, progress -> {});
+    }
+
     /**
-     * Adds a member to the cluster: a new node, or one whose data directory is new. Returns when the node has all data.
+     * Adds a member to the cluster: a new node, or one whose data directory is new. <b>Blocks</b> until the node has the data and keeps
+     * pace, or the cluster gives up, for an hour at most. The change continues without this client, and the same call then waits for it.
      *
      * @param address its address for the other nodes; empty if it has the address of the member with the same name
-     * @throws RejectedException if the node cannot be added, with the reason
+     * @param progress gets the state of the node about once a second on this thread, for display, such as {@code lags by 120 entries}
+     * @throws RejectedException if the node cannot be added or the change was cancelled, with the reason
+     * @throws UnavailableException if no response came. The message says if the members may have changed
      */
-    public List<Node> letIn(String node, String address) {
-        if (address.equals(ManageNodes.REMOVE)) {
-            // The server would remove the node.
-            throw new RejectedException("'" + address + "' is not an address. Write HOST:PORT");
-        }
-        return changeNodes(number -> ManageNodes.add(number, node, address));
+    public List<Node> letIn(String node, String address, Consumer<String> progress) {
+        return nodesIn(new MemberRequests(servers).add(node, address, progress));
     }
 
     /**
      * Removes a node from the cluster.
      *
-     * @throws RejectedException if the node cannot be removed, with the reason
+     * @throws RejectedException if the node cannot be removed, with the reason; for example, if the nodes that work would be no majority
+     * @throws UnavailableException if no response came. The message says if the members may have changed
      */
     public List<Node> remove(String node) {
-        return changeNodes(number -> ManageNodes.remove(number, node));
+        return nodesIn(new MemberRequests(servers).remove(node));
     }
 
-    private List<Node> changeNodes(LongFunction<Request> form) {
-        try {
-            return nodesIn(servers.change(form, MEMBERS_NANOS));
-        } catch (EndedException lost) {
-            throw lost.toUser();
-        }
+    /**
+     * Cancels the change of members that is under way. The members stay as they were, and the call that began the change fails.
+     *
+     * @throws RejectedException if there is no such change, if it is too late, or if the leader is older than 0.2.0
+     */
+    public List<Node> cancelMemberChange() {
+        return nodesIn(new MemberRequests(servers).cancel());
     }
 
     private static List<Node> nodesIn(Response response) {

@@ -32,18 +32,19 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the errors of clients that cannot connect. Within the connect timeout, they must report the address and the problem in one line.
+ * Tests the errors of clients that cannot connect. They must report the address and the problem in one line. {@link
+ * LostContactTest} checks the time of the report, with a virtual clock.
  */
-@Timeout(ConnectErrorsTest.SECONDS_PER_TEST)
+@Timeout(120)
 class ConnectErrorsTest {
-    static final int SECONDS_PER_TEST = 30;
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    /** Longer than a test may take, because a refusal must not wait for the timeout. */
+    private static final Duration TIMEOUT = Duration.ofHours(1);
+
+    /** The connect timeout for problems that the client retries. */
+    private static final Duration RETRYING = Duration.ofSeconds(2);
 
     /** The connect timeout for servers that never answer. */
     private static final Duration SHORT = Duration.ofMillis(500);
-
-    /** Extra time, because a busy machine may be late. */
-    private static final Duration SLACK = Duration.ofSeconds(5);
 
     private static final int MOST_WAITING = 20;
 
@@ -56,13 +57,11 @@ class ConnectErrorsTest {
     }
 
     private static Throwable trouble(RemoteConfig.Builder config, int port, Duration timeout) {
-        long begun = System.nanoTime();
         Throwable told = catchThrowable(() -> config.servers(List.of(new ServerAddress("localhost", port)))
                 .connectTimeout(timeout)
                 .build()
                 .connect()
                 .close());
-        assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(TIMEOUT.plus(SLACK));
         assertThat(told).isNotNull();
         assertThat(told.getMessage()).isNotBlank().doesNotContain("\n").doesNotContain("Exception");
         return told;
@@ -98,7 +97,8 @@ class ConnectErrorsTest {
                 InputStream in = socket.getInputStream();
                 OutputStream out = socket.getOutputStream()) {
             if (text.isPresent()) {
-                assertThat(in.read(new byte[4_096])).isPositive();
+                in.skipNBytes(1);
+                in.skipNBytes(in.available());
                 out.write(text.get().getBytes(StandardCharsets.US_ASCII));
             } else {
                 in.transferTo(out);
@@ -128,7 +128,7 @@ class ConnectErrorsTest {
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
-        assertThat(trouble(RemoteConfig.builder(), port))
+        assertThat(trouble(RemoteConfig.builder(), port, RETRYING))
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("localhost:" + port)
                 .hasMessageContaining("refuses connections")
@@ -231,7 +231,7 @@ class ConnectErrorsTest {
     void plainToTls() {
         TestCertificates certificates = new TestCertificates(folder);
         try (RunningServer server = secured(certificates.server().build(), certificates.trusting())) {
-            assertThat(trouble(RemoteConfig.builder(), server.socket().getPort()))
+            assertThat(trouble(RemoteConfig.builder(), server.socket().getPort(), RETRYING))
                     .hasMessageContaining("localhost:" + server.socket().getPort())
                     .hasMessageContaining("TLS");
         }

@@ -58,7 +58,8 @@ class RemoteAdminTest {
     }
 
     private static RemoteAdmin admin(String hosts) {
-        return RemoteConfig.parse("claviger://" + hosts + "?connect-timeout=2s").connectAdmin();
+        return RemoteConfig.parse("claviger://" + hosts + "?connect-timeout=30s")
+                .connectAdmin();
     }
 
     @Test

@@ -19,6 +19,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Runs many threads over connections that are cut at any byte, refused or silent. Then checks the history of their grants. */
@@ -29,7 +31,7 @@ class RoughNetworkTest {
     private static final int NAMES = 3;
     private static final int FAULTS = 40;
     private static final Duration LONGEST_FAULT = Duration.ofMillis(150);
-    private static final Duration RUN = Duration.ofSeconds(5);
+    private static final int ENOUGH_GRANTS = 50;
     private static final Duration TTL = Duration.ofSeconds(2);
     private static final Duration LIMIT = Duration.ofMillis(500);
     private static final long PATIENCE_SECONDS = 60;
@@ -47,13 +49,15 @@ class RoughNetworkTest {
             }
             server.awaitNoLocks();
         }
-        assertThat(history.size()).as("grants").isGreaterThan(50);
+        assertThat(history.size()).as("grants").isGreaterThan(ENOUGH_GRANTS);
         history.check();
     }
 
     private static void run(FaultProxy proxy, long seed, HistoryChecker history) throws Exception {
         List<RemoteBackend> backends = new ArrayList<>();
         List<FutureTask<Integer>> workers = new ArrayList<>();
+        AtomicBoolean faultsAreOver = new AtomicBoolean();
+        BooleanSupplier done = () -> faultsAreOver.get() && history.size() > ENOUGH_GRANTS;
         for (int i = 0; i < CLIENTS; i++) {
             RemoteBackend backend = RemoteConfig.builder()
                     .servers(List.of(RunningServer.address(proxy.address())))
@@ -64,10 +68,11 @@ class RoughNetworkTest {
             LockClient client = LockClient.over(backend);
             for (int thread = 0; thread < THREADS_PER_CLIENT; thread++) {
                 SplittableRandom random = new SplittableRandom(seed + workers.size());
-                workers.add(new FutureTask<>(() -> work(client, random, history)));
+                workers.add(new FutureTask<>(() -> work(client, random, history, done)));
             }
         }
-        var faults = proxy.play(FaultPlan.rough(seed, FAULTS, LONGEST_FAULT));
+        var faults = proxy.play(FaultPlan.rough(seed, FAULTS, LONGEST_FAULT))
+                .whenComplete((played, failure) -> faultsAreOver.set(true));
         workers.forEach(RoughNetworkTest::start);
         for (FutureTask<Integer> worker : workers) {
             assertThat(worker.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isPositive();
@@ -93,10 +98,10 @@ class RoughNetworkTest {
         thread.start();
     }
 
-    private static int work(LockClient client, SplittableRandom random, HistoryChecker history) throws Exception {
-        long end = System.nanoTime() + RUN.toNanos();
+    private static int work(LockClient client, SplittableRandom random, HistoryChecker history, BooleanSupplier done)
+            throws Exception {
         int rounds = 0;
-        while (System.nanoTime() < end) {
+        while (rounds == 0 || !done.getAsBoolean()) {
             long asked = System.nanoTime();
             try {
                 Optional<Lease> lease = ask(client, "n" + random.nextInt(NAMES), random);

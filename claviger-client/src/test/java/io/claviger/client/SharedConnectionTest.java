@@ -33,10 +33,11 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that the calling threads of a client, which share its single connection, cannot harm each other. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(60)
+@Timeout(240)
 class SharedConnectionTest {
     private static final int CLIENTS = 1_000;
     private static final int WAITING = 5_000;
+    private static final long PATIENCE_SECONDS = 120;
 
     private final RunningServer server = new RunningServer();
     private ExecutorService threads;
@@ -53,8 +54,9 @@ class SharedConnectionTest {
     }
 
     private LockClient connect() {
-        // On a busy machine, a thousand clients need some time.
-        return LockClient.connect("claviger://" + RunningServer.address(server.socket()) + "?connect-timeout=50s");
+        // On a busy machine, a thousand clients need some time. No session expires within a test.
+        return LockClient.connect(
+                "claviger://" + RunningServer.address(server.socket()) + "?connect-timeout=2m&session-ttl=10m");
     }
 
     private <T> CompletableFuture<T> inThread(Callable<T> task) {
@@ -102,9 +104,9 @@ class SharedConnectionTest {
                 CompletableFuture<Lease> other =
                         inThread(() -> client.lock("other").acquire());
                 waiter.join().interrupt();
-                assertThatThrownBy(() -> waiting.get(10, TimeUnit.SECONDS))
+                assertThatThrownBy(() -> waiting.get(PATIENCE_SECONDS, TimeUnit.SECONDS))
                         .hasCauseInstanceOf(InterruptedException.class);
-                other.get(10, TimeUnit.SECONDS).close();
+                other.get(PATIENCE_SECONDS, TimeUnit.SECONDS).close();
             }
             // On a new connection, the client would first have to ask whether this lease is still held.
             held.renew();
@@ -130,7 +132,7 @@ class SharedConnectionTest {
                     }));
                 }
                 for (CompletableFuture<Void> done : all) {
-                    done.get(10, TimeUnit.SECONDS);
+                    done.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
                 }
             }
         }
@@ -158,7 +160,7 @@ class SharedConnectionTest {
                     client.lock("mixed").acquire().release();
                 }
                 assertThat(connector.isShared()).isFalse();
-                call.get().get(10, TimeUnit.SECONDS);
+                call.get().get(PATIENCE_SECONDS, TimeUnit.SECONDS);
                 assertThat(connector.isShared()).isTrue();
             }
         }
@@ -170,8 +172,8 @@ class SharedConnectionTest {
         BackgroundThread background = BackgroundThread.instance();
         CompletableFuture<Thread> thread = new CompletableFuture<>();
         background.execute(() -> thread.complete(Thread.currentThread()));
-        thread.get(10, TimeUnit.SECONDS).interrupt();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+        thread.get(PATIENCE_SECONDS, TimeUnit.SECONDS).interrupt();
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
         while (thread.get().isInterrupted()) {
             assertThat(System.nanoTime() - deadline).isNegative();
             connect().close();
@@ -190,13 +192,13 @@ class SharedConnectionTest {
                         inThread(() -> client.lock("second").acquire()),
                         inThread(() -> client.lock("third").acquire()));
                 for (CompletableFuture<Lease> other : others) {
-                    other.get(10, TimeUnit.SECONDS);
+                    other.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
                 }
                 Thread.currentThread().interrupt();
                 client.close();
                 assertThat(Thread.interrupted()).isTrue();
                 assertThat(held.isValid()).isFalse();
-                assertThat(rival.lock("left").acquire(Duration.ofSeconds(2)))
+                assertThat(rival.lock("left").acquire(Duration.ofSeconds(PATIENCE_SECONDS)))
                         .get()
                         .satisfies(Lease::close);
             }
@@ -222,7 +224,7 @@ class SharedConnectionTest {
             server.awaitWaiters("pool", most);
             held.release();
             for (Future<String> done : waiting) {
-                assertThat(done.get(10, TimeUnit.SECONDS)).isEqualTo("pool");
+                assertThat(done.get(PATIENCE_SECONDS, TimeUnit.SECONDS)).isEqualTo("pool");
             }
         } finally {
             pool.shutdownNow();
@@ -247,7 +249,7 @@ class SharedConnectionTest {
                 }));
             }
             for (CompletableFuture<Void> done : all) {
-                done.get(50, TimeUnit.SECONDS);
+                done.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             }
         }
     }
@@ -289,9 +291,9 @@ class SharedConnectionTest {
                 });
             }
             // This would wait for ever if the requests above occupied all threads.
-            virtual.submit(() -> client.lock("free").acquire()).get(20, TimeUnit.SECONDS);
+            virtual.submit(() -> client.lock("free").acquire()).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
             taken.close();
-            assertThat(ended.await(40, TimeUnit.SECONDS)).isTrue();
+            assertThat(ended.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
         } finally {
             virtual.shutdownNow();
         }
@@ -303,10 +305,10 @@ class SharedConnectionTest {
             for (int round = 0; round < 20; round++) {
                 Thread deep = new Thread(null, () -> dive(client, new int[1]), "deep", 300_000 + round * 8L);
                 deep.start();
-                deep.join(10_000);
+                deep.join(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
                 assertThat(deep.isAlive()).isFalse();
                 inThread(() -> client.lock("after").acquire())
-                        .get(10, TimeUnit.SECONDS)
+                        .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
                         .close();
             }
         }
@@ -339,7 +341,7 @@ class SharedConnectionTest {
             for (int round = 0; round < 3; round++) {
                 connector.failNext().set(true);
                 inThread(() -> client.lock("after an error").acquire())
-                        .get(10, TimeUnit.SECONDS)
+                        .get(PATIENCE_SECONDS, TimeUnit.SECONDS)
                         .close();
                 assertThat(connector.failNext()).isFalse();
             }

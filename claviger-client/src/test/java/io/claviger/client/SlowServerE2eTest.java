@@ -8,11 +8,13 @@ import io.claviger.testkit.FaultProxy.Direction;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests a server that accepts connections, but answers only after the connect timeout. */
 @Timeout(SlowServerE2eTest.SECONDS_PER_TEST)
+@Tag("full") // waits for a connect timeout
 class SlowServerE2eTest {
     static final int SECONDS_PER_TEST = 60;
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);

@@ -413,6 +413,15 @@ public final class LockMachine {
     }
 
     /**
+     * Checks the checksum of a snapshot, without the memory for an engine.
+     *
+     * @throws CorruptDataException if the bytes were cut or changed
+     */
+    public static void checkSnapshot(ByteBuffer snapshot) {
+        SnapshotReader.checkChecksum(snapshot);
+    }
+
+    /**
      * Creates an engine that continues from a snapshot.
      *
      * @throws CorruptDataException if the bytes were cut or changed, or have another format or a newer version

@@ -58,7 +58,7 @@ final class SnapshotReader {
         return state;
     }
 
-    private static void checkChecksum(ByteBuffer bytes) {
+    static void checkChecksum(ByteBuffer bytes) {
         int end = bytes.limit() - SnapshotWriter.CHECKSUM_BYTES;
         CRC32C checksum = new CRC32C();
         if (end >= bytes.position()) {

@@ -136,6 +136,12 @@ public sealed interface Request {
         /** Stands in the place of the address to remove a node. */
         public static final String REMOVE = "-";
 
+        /** The start of the state of a node that is being added. Its progress follows. */
+        public static final String JOINS = "joins: ";
+
+        /** No node can have this name. So a server that cannot cancel a change refuses the request. */
+        private static final String CHANGE = "-";
+
         /** Returns the request that only lists the nodes. */
         public static ManageNodes list(long sequence) {
             return new ManageNodes(sequence, "", "");
@@ -149,6 +155,21 @@ public sealed interface Request {
         /** Returns the request that removes a member. */
         public static ManageNodes remove(long sequence, String node) {
             return new ManageNodes(sequence, node, REMOVE);
+        }
+
+        /** Returns the request that cancels the change that is under way. */
+        public static ManageNodes cancel(long sequence) {
+            return remove(sequence, CHANGE);
+        }
+
+        /** Returns whether this request cancels a change. */
+        public boolean isCancel() {
+            return node.equals(CHANGE) && address.equals(REMOVE);
+        }
+
+        /** Returns whether this request removes a member. */
+        public boolean isRemoval() {
+            return address.equals(REMOVE) && !isCancel();
         }
     }
 

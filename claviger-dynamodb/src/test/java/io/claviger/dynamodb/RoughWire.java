@@ -28,10 +28,17 @@ public final class RoughWire implements AutoCloseable {
     final FaultyHttpClient faults;
     private final String table;
     private final Duration lease;
+    private final boolean patient;
     private final DynamoDbAsyncClient faulty;
     private final List<LockClient> clients = new ArrayList<>();
 
     RoughWire(DynamoLayout layout, Duration lease) {
+        this(layout, lease, false);
+    }
+
+    /** @param patient whether requests have long time limits, which a pause of the machine does not exceed */
+    RoughWire(DynamoLayout layout, Duration lease, boolean patient) {
+        this.patient = patient;
         Emulator emulator = Emulator.running();
         this.layout = layout;
         this.lease = lease;
@@ -45,13 +52,19 @@ public final class RoughWire implements AutoCloseable {
 
     /** Opens a client whose requests get the faults. Its SDK client has the settings that Claviger uses by default. */
     LockClient rough(String label) {
-        return open(DynamoConfig.builder(table).client(faulty).label(label).lease(lease));
+        return open(
+                DynamoConfig.builder(table).client(limited(faulty)).label(label).lease(lease));
     }
 
     /** Opens a client without faults. It has the default lease, which is long, so it does not lose a lock. */
     LockClient smooth() {
-        return open(
-                DynamoConfig.builder(table).client(Emulator.running().client()).label("smooth"));
+        return open(DynamoConfig.builder(table)
+                .client(limited(Emulator.running().client()))
+                .label("smooth"));
+    }
+
+    private DynamoDbAsyncClient limited(DynamoDbAsyncClient client) {
+        return patient ? PatientClient.of(client, Duration.ofSeconds(30)) : client;
     }
 
     private LockClient open(DynamoConfig.Builder builder) {

@@ -21,7 +21,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -32,6 +34,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class WireFaultsE2eTest {
     /** Long enough that an attempt gets the longest time limit: 1 s. A shorter lease would shorten it. */
     private static final Duration LEASE = Duration.ofSeconds(12);
+
+    /** For faults that need no time limit. No test waits this long. */
+    private static final Duration LONG_LEASE = Duration.ofMinutes(10);
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Duration SOON = Duration.ofMillis(200);
@@ -45,6 +50,11 @@ class WireFaultsE2eTest {
     /** Longer than the time limit of an attempt. */
     private static final DynamoFault SLOW_ANSWER = DynamoFault.slowAnswer(Duration.ofSeconds(10));
 
+    private static final DynamoFault SLOW_REQUEST = DynamoFault.slowRequest(OVERTAKEN);
+
+    /** These faults need the real time limits of requests, which a busy machine may exceed without a fault. */
+    static final Set<DynamoFault> SLOW = Set.of(SLOW_REQUEST, SLOW_ANSWER);
+
     /** With these faults, the table has applied the request before its client notices anything. */
     private static final Set<DynamoFault> APPLIED_FIRST =
             Set.of(DynamoFault.APPLIED_BUT_ERROR, DynamoFault.APPLIED_BUT_CUT, SLOW_ANSWER);
@@ -56,7 +66,7 @@ class WireFaultsE2eTest {
             DynamoFault.THROTTLED,
             DynamoFault.SERVER_ERROR,
             DynamoFault.UNAVAILABLE,
-            DynamoFault.slowRequest(OVERTAKEN),
+            SLOW_REQUEST,
             SLOW_ANSWER,
             DynamoFault.CUT,
             DynamoFault.late(SOON),
@@ -70,7 +80,8 @@ class WireFaultsE2eTest {
 
     static Stream<Case> cases() {
         return Stream.of(DynamoLayout.values())
-                .flatMap(layout -> FAULTS.stream().map(fault -> new Case(layout, fault)));
+                .flatMap(layout ->
+                        FAULTS.stream().filter(fault -> !SLOW.contains(fault)).map(fault -> new Case(layout, fault)));
     }
 
     @BeforeAll
@@ -89,16 +100,28 @@ class WireFaultsE2eTest {
         trials.check(each);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    @Tag("full") // waits for time limits
+    void S1_S3_S8_attemptsThatTimeOutAreNeitherRivalsNorLosses(DynamoLayout layout) {
+        List<Case> cases = SLOW.stream().map(fault -> new Case(layout, fault)).toList();
+        try (SideBySide<Case> slow = new SideBySide<>(cases.size(), cases, each -> new Life(each).run())) {
+            cases.forEach(slow::check);
+        }
+    }
+
     /** The trial of one case. */
     private static final class Life {
         private final DynamoFault fault;
         private final RoughWire wire;
+        private final Duration length;
         private int foretold;
         private long newest;
 
         Life(Case each) {
             this.fault = each.fault();
-            this.wire = new RoughWire(each.layout(), LEASE);
+            this.length = SLOW.contains(fault) ? LEASE : LONG_LEASE;
+            this.wire = new RoughWire(each.layout(), length, !SLOW.contains(fault));
         }
 
         void run() throws InterruptedException {
@@ -172,12 +195,12 @@ class WireFaultsE2eTest {
             long before = newest;
             long start = System.nanoTime();
             foretell(wire.acquires());
-            Lease lease = client.lock(NAME, LockOptions.manualLease(LEASE))
+            Lease lease = client.lock(NAME, LockOptions.manualLease(length))
                     .acquire(PATIENCE)
                     .orElseThrow();
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .as("nobody's lease was waited for")
-                    .isLessThan(LEASE);
+                    .isLessThan(length);
             settle();
             lease.checkpoint();
             numbered(lease);

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,7 +36,8 @@ class WireRecordFaultsE2eTest {
     private static SideBySide<DynamoFault> trials;
 
     static Stream<DynamoFault> faults() {
-        return Stream.concat(WireFaultsE2eTest.FAULTS.stream(), Stream.of(DynamoFault.TRANSACTION_IN_PROGRESS));
+        return Stream.concat(WireFaultsE2eTest.FAULTS.stream(), Stream.of(DynamoFault.TRANSACTION_IN_PROGRESS))
+                .filter(fault -> !WireFaultsE2eTest.SLOW.contains(fault));
     }
 
     @BeforeAll
@@ -54,14 +56,24 @@ class WireRecordFaultsE2eTest {
         trials.check(fault);
     }
 
+    @Test
+    @Tag("full") // waits for time limits
+    void K2_K3_K4_attemptsThatTimeOutAreNeitherOthersWritesNorTwoOfOurs() {
+        List<DynamoFault> faults = List.copyOf(WireFaultsE2eTest.SLOW);
+        try (SideBySide<DynamoFault> slow = new SideBySide<>(faults.size(), faults, fault -> new Writes(fault).run())) {
+            faults.forEach(slow::check);
+        }
+    }
+
     /** The trial of one fault. */
     private static final class Writes {
         private final DynamoFault fault;
-        private final RoughWire wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE);
+        private final RoughWire wire;
         private int foretold;
 
         Writes(DynamoFault fault) {
             this.fault = fault;
+            this.wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE, !WireFaultsE2eTest.SLOW.contains(fault));
         }
 
         void run() {
@@ -125,7 +137,7 @@ class WireRecordFaultsE2eTest {
 
     @Test
     void K6_staleReadsMisleadNobodyWhoAsksConsistently() {
-        try (RoughWire wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE)) {
+        try (RoughWire wire = new RoughWire(DynamoLayout.DYNALOCK, LEASE, true)) {
             KeyValueStore store = wire.rough("a").keyValues();
             KeyValueStore other = wire.smooth().keyValues();
             Entry first = other.put(KEY, Value.text("1"));

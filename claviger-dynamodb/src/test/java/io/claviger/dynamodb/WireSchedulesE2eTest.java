@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @SuppressWarnings("MemberName")
 @Tag("random")
+@Tag("full") // runs for some seconds
 class WireSchedulesE2eTest {
     private static final Duration LEASE = Duration.ofMillis(1_500);
     private static final Duration LENGTH = Duration.ofSeconds(Effort.times(6));

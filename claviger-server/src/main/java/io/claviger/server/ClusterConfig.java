@@ -35,7 +35,9 @@ public record ClusterConfig(String node, Map<String, ServerAddress> members, Opt
     /** The smallest cluster. Two nodes cannot survive the loss of one. */
     public static final int LEAST_NODES = 3;
 
-    private static final int MOST_NODES = 7;
+    /** The largest cluster. */
+    public static final int MOST_NODES = 7;
+
     private static final String NAME = "[A-Za-z0-9_]{1,32}";
 
     /**

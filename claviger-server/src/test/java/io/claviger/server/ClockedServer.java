@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/** A server with the HTTP API, whose engine has a clock that only the test advances. */
+/** A server whose engine has a clock that only the test advances. */
 public final class ClockedServer implements AutoCloseable {
     /** The engine's clock takes no larger step. */
     private static final long STEP_NANOS = 1_000_000_000L;
@@ -20,13 +20,17 @@ public final class ClockedServer implements AutoCloseable {
     private final CompletableFuture<Sequencer> sequencer = new CompletableFuture<>();
     private final ClavigerServer server;
 
+    /** Starts a server with the HTTP API. */
     public ClockedServer() throws ServerStartException {
-        ServerConfig config = ServerConfig.builder()
+        this(ServerConfig.builder()
                 .textPort(ServerConfig.OFF)
                 .grpcPort(ServerConfig.OFF)
                 .httpPort(0)
                 .console(true)
-                .build();
+                .build());
+    }
+
+    public ClockedServer(ServerConfig config) throws ServerStartException {
         server = ClavigerServer.start(config, executor -> {
             sequencer.complete(new VolatileSequencer(executor, nanos::get));
             return sequencer.join();
@@ -35,6 +39,10 @@ public final class ClockedServer implements AutoCloseable {
 
     public URI uri() {
         return URI.create("http://127.0.0.1:" + server.fronts().get(0).address().getPort());
+    }
+
+    public ClavigerServer server() {
+        return server;
     }
 
     /** Lets time pass, and ends what expires meanwhile. */

@@ -14,10 +14,12 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A node that is killed during a long job frees the job within seconds. */
+/** A node that is killed during a long job frees the job with its session, long before {@code lockAtMostFor}. */
 @Timeout(60)
 class CrashedNodeE2eTest {
-    private static final String SHORT_SESSION = "?session-ttl=1s";
+    /** The session ends with its connection, so a pause of the machine does not end it. */
+    private static final String SHORT_SESSION = "?session-ttl=0";
+
     private static final Duration PAUSE = Duration.ofMillis(20);
 
     private static LockConfiguration job() {

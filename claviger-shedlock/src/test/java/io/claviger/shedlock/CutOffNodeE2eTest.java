@@ -11,12 +11,14 @@ import java.time.Instant;
 import java.util.concurrent.CountDownLatch;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The network of a node fails for longer than its session lasts. */
 @Timeout(60)
+@Tag("full") // waits for a session to expire
 class CutOffNodeE2eTest {
     @RegisterExtension
     final Warnings warnings = new Warnings("export");
@@ -31,7 +33,7 @@ class CutOffNodeE2eTest {
                 FaultProxy network = FaultProxy.to(server.fronts().get(0).address());
                 LockClient other = LockClient.connect(ServerProviderTest.address(server, ""));
                 LockClient node = LockClient.connect(
-                        "claviger://localhost:" + network.address().getPort() + "?session-ttl=2s")) {
+                        "claviger://localhost:" + network.address().getPort() + "?session-ttl=6s")) {
             assertThat(ClavigerLockProvider.untilLockAtMostFor(node).lock(job("import")))
                     .isPresent();
             Runnable work = () -> assertThatThrownBy(() -> {

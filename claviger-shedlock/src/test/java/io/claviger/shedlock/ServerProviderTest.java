@@ -4,7 +4,9 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 
+@Tag("full") // ShedLock's tests sleep
 class ServerProviderTest extends ProviderContract {
     @SuppressWarnings("NullAway.Init") // newLocks sets it before each test
     private ClavigerServer server;

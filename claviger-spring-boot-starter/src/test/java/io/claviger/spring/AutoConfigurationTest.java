@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
@@ -50,8 +51,13 @@ class AutoConfigurationTest {
                 HealthIndicator health = context.getBean(HealthIndicator.class);
                 assertThat(Objects.requireNonNull(health.health()).getStatus()).isEqualTo(Status.DOWN);
                 network.heal();
-                context.getBean(LockClient.class).lock("a").acquire().release();
-                assertThat(Objects.requireNonNull(health.health()).getStatus()).isEqualTo(Status.UP);
+                // The pause before the next attempt to connect may be longer than the connect timeout.
+                while (!Objects.requireNonNull(health.health()).getStatus().equals(Status.UP)) {
+                    LockSupport.parkNanos(10_000_000);
+                }
+                try (Lease lease = context.getBean(LockClient.class).lock("a").acquire()) {
+                    assertThat(lease.isValid()).isTrue();
+                }
             });
         }
     }

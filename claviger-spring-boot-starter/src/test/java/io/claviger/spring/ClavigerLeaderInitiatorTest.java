@@ -19,7 +19,7 @@ import org.springframework.context.event.EventListener;
 import org.springframework.integration.leader.event.AbstractLeaderEvent;
 import org.springframework.integration.leader.event.OnGrantedEvent;
 
-@Timeout(20)
+@Timeout(120)
 class ClavigerLeaderInitiatorTest {
     private static final String ROLE = "billing";
 

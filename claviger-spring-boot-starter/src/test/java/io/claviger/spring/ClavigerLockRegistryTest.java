@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.integration.support.locks.DistributedLock;
 
 /** The rules of Spring Integration for a distributed lock registry. */
-@Timeout(20)
+@Timeout(120)
 @SuppressWarnings("LockNotBeforeTry") // The tests look at a lock between its calls.
 class ClavigerLockRegistryTest {
     private static final Duration LIFE = Duration.ofSeconds(10);

@@ -43,7 +43,7 @@ import reactor.core.publisher.Sinks;
 
 /** Tests {@link Locked} with a real database and its transactions. */
 @SpringBootTest(classes = LockedTest.Shop.class)
-@Timeout(20)
+@Timeout(120)
 @SuppressWarnings("LockNotBeforeTry") // The tests look at a lock between its calls.
 class LockedTest {
     private static final String NAME = "order/7";

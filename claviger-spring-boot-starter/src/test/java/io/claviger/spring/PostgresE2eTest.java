@@ -16,6 +16,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -134,7 +137,7 @@ class PostgresE2eTest {
     void allKindsOfLocksWorkAndLastWhileThePoolIsExhausted() {
         String url = newDatabase();
         on(url).withPropertyValues(
-                        "spring.datasource.hikari.maximum-pool-size=3", "claviger.url=datasource:?session-ttl=4s")
+                        "spring.datasource.hikari.maximum-pool-size=3", "claviger.url=datasource:?session-ttl=15s")
                 .run(context -> {
                     HikariDataSource pool = context.getBean(HikariDataSource.class);
                     while (pool.getHikariPoolMXBean().getActiveConnections() < 2) {
@@ -154,8 +157,8 @@ class PostgresE2eTest {
                         Lease first = other.lock("report").acquire();
                         CompletableFuture<Void> report = CompletableFuture.runAsync(
                                 () -> context.getBean(Orders.class).report("a", () -> {}));
-                        assertThat(other.lock("job").acquire(Duration.ofSeconds(5)))
-                                .isEmpty();
+                        awaitRenewal(last);
+                        assertThat(other.lock("job").tryAcquire()).isEmpty();
                         first.release();
                         report.join();
                         job.unlock();
@@ -163,6 +166,23 @@ class PostgresE2eTest {
                         assertThat(health(context).getStatus()).isEqualTo(Status.UP);
                     }
                 });
+    }
+
+    /** Waits until the application has renewed its session, which has the longest time to live. */
+    private static void awaitRenewal(Connection connection) throws SQLException, InterruptedException {
+        String before = endOfSession(connection);
+        while (endOfSession(connection).equals(before)) {
+            Thread.sleep(50);
+        }
+    }
+
+    private static String endOfSession(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row =
+                        statement.executeQuery("SELECT until FROM claviger.session ORDER BY ttl DESC LIMIT 1")) {
+            assertThat(row.next()).isTrue();
+            return row.getString(1);
+        }
     }
 
     @Test
@@ -177,8 +197,9 @@ class PostgresE2eTest {
                         "spring.sql.init.mode=always",
                         "spring.sql.init.separator=^^^ END OF SCRIPT ^^^",
                         "spring.sql.init.schema-locations=" + script.toUri())
-                .run(context ->
-                        context.getBean(LockClient.class).lock("a").acquire().release());
+                .run(context -> assertThat(
+                                context.getBean(LockClient.class).lock("a").tryAcquire())
+                        .isPresent());
     }
 
     @Test

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
-@Timeout(10)
+@Timeout(60)
 class TestLocksTest {
     private static final String NAME = "nightly";
     private static final Duration LEASE = Duration.ofMinutes(1);

@@ -46,13 +46,13 @@ class LocalIsolationTest {
 
     @BeforeEach
     void collectWhatIsUncaught() {
-        usual = Thread.currentThread().getUncaughtExceptionHandler();
-        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> uncaught.add(failure));
+        usual = Thread.getDefaultUncaughtExceptionHandler();
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> uncaught.add(failure));
     }
 
     @AfterEach
     void invariantsHold() {
-        Thread.currentThread().setUncaughtExceptionHandler(usual);
+        Thread.setDefaultUncaughtExceptionHandler(usual);
         space.checkInvariants();
     }
 

@@ -16,15 +16,21 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /** Tests the notices of a space with many threads. Each must arrive once, in the machine's order, and at one observer at a time. */
 class LocalSpaceDeliveryTest {
     private static final int THREADS = 4;
     private static final int ROUNDS = 5_000;
+
+    /** In these rounds, the holder waits until the other threads are queued. */
+    private static final int CONTENDED_EVERY = 50;
+
     private static final Origin ORIGIN = Origin.unnumbered(1);
 
     private final LocalSpace space = new LocalSpace(new VirtualTime(), 0, 42);
+    private final CyclicBarrier allHaveAsked = new CyclicBarrier(THREADS);
     private final AtomicInteger inside = new AtomicInteger();
     private final AtomicInteger together = new AtomicInteger();
     private final AtomicInteger queued = new AtomicInteger();
@@ -45,9 +51,10 @@ class LocalSpaceDeliveryTest {
             new Thread(worker, "delivery-" + i).start();
         }
         for (FutureTask<Boolean> worker : workers) {
-            worker.get(30, TimeUnit.SECONDS);
+            worker.get();
         }
         assertThat(together).hasValue(0);
+        assertThat(queued).hasValueGreaterThanOrEqualTo((THREADS - 1) * ROUNDS / CONTENDED_EVERY);
         assertThat(tokens).isSorted().doesNotHaveDuplicates().hasSize(queued.get());
         assertThat(space.query(machine -> machine.lock("name", 1)).stream()).isEmpty();
     }
@@ -59,10 +66,13 @@ class LocalSpaceDeliveryTest {
             if (reply instanceof Event.Queued) {
                 queued.incrementAndGet();
             }
-            while (space.submit(new Command.Release(ORIGIN, key)) instanceof Event.NotHeld) {
-                Thread.onSpinWait();
+            if (i % CONTENDED_EVERY == 0) {
+                allHaveAsked.await(60, TimeUnit.SECONDS);
             }
-            roundEnd.await(30, TimeUnit.SECONDS);
+            while (space.submit(new Command.Release(ORIGIN, key)) instanceof Event.NotHeld) {
+                LockSupport.parkNanos(1);
+            }
+            roundEnd.await(60, TimeUnit.SECONDS);
         }
         return true;
     }

@@ -13,17 +13,19 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /** Runs many threads on {@code local:}, one second for each kind of lock. Then checks the history of their grants. */
 class LocalStressTest {
     private static final int THREADS = 6;
     private static final int NAMES = 3;
-    private static final Duration RUN = Duration.ofSeconds(1);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final int GRANTS_PER_THREAD = 2_000;
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** Selects the lock that a worker uses next. */
     private interface Kind {
@@ -55,13 +57,17 @@ class LocalStressTest {
     private static void stress(Kind kind) throws Exception {
         HistoryChecker history = new HistoryChecker();
         String uri = "local:" + UUID.randomUUID();
+        CyclicBarrier start = new CyclicBarrier(THREADS);
         List<FutureTask<Integer>> workers = new ArrayList<>();
         try (LockClient first = LockClient.connect(uri);
                 LockClient second = LockClient.connect(uri)) {
             for (int i = 0; i < THREADS; i++) {
                 LockClient client = i % 2 == 0 ? first : second;
                 SplittableRandom random = new SplittableRandom(i);
-                FutureTask<Integer> worker = new FutureTask<>(() -> work(client, kind, random, history));
+                FutureTask<Integer> worker = new FutureTask<>(() -> {
+                    start.await();
+                    return work(client, kind, random, history);
+                });
                 workers.add(worker);
                 Thread thread = new Thread(worker, "stress-" + i);
                 thread.setDaemon(true);
@@ -75,15 +81,14 @@ class LocalStressTest {
                 assertThat(all.lock().tryAcquire()).as("nothing is left behind").isPresent();
             }
         }
-        assertThat(history.size()).isGreaterThan(100);
+        assertThat(history.size()).isEqualTo(THREADS * GRANTS_PER_THREAD);
         history.check();
     }
 
     private static int work(LockClient client, Kind kind, SplittableRandom random, HistoryChecker history)
             throws Exception {
-        long end = System.nanoTime() + RUN.toNanos();
         int grants = 0;
-        while (System.nanoTime() < end) {
+        while (grants < GRANTS_PER_THREAD) {
             Wanted wanted = kind.pick(client, "n" + random.nextInt(NAMES), random);
             grants += once(wanted, random, history) ? 1 : 0;
         }
@@ -111,6 +116,10 @@ class LocalStressTest {
         long granted = System.nanoTime();
         if (lease.isEmpty()) {
             return false;
+        }
+        // Lets the other threads meet a lock that is taken, also on a single core.
+        if (random.nextInt(64) == 0) {
+            LockSupport.parkNanos(1);
         }
         lease.get().checkpoint();
         long token = lease.get().token().value();

@@ -1,10 +1,13 @@
 package io.claviger.examples;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.election.LeaderElection;
 import io.claviger.kv.Value;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,7 +33,15 @@ class ReadmeExamplesTest {
 
     @Test
     void theFirstProgramOfTheReadmeRunsWithoutAServer() throws InterruptedException {
-        Hello.main(new String[0]);
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        PrintStream usual = System.out;
+        System.setOut(new PrintStream(printed, true, UTF_8));
+        try {
+            Hello.main(new String[0]);
+        } finally {
+            System.setOut(usual);
+        }
+        assertThat(printed.toString(UTF_8)).matches("one at a time, with token [1-9]\\d*\\R");
     }
 
     @Test

@@ -10,10 +10,12 @@ import io.claviger.testkit.AwsSettings;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("full") // runs all examples of tables
 class RunOnTablesE2eTest {
     private static final Duration WORK = Duration.ofMillis(50);
 

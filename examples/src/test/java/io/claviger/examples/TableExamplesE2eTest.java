@@ -31,12 +31,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 /** Tests the result of each example that uses a table, on the emulator. */
 @Timeout(60)
+@Tag("full") // waits for the leases of tables
 class TableExamplesE2eTest {
     private static final Duration WORK = Duration.ofMillis(20);
     private static final byte[] BYTES = {1, 2, 3};

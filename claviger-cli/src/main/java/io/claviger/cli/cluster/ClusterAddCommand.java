@@ -14,7 +14,7 @@ import java.util.List;
         header = {"Add a node to the cluster.", ""},
         usage = "claviger cluster add [options] NODE=HOST:PORT",
         description = "Start the node first, with all nodes in its --cluster, also itself.")
-final class ClusterAddCommand extends NodesCommand {
+final class ClusterAddCommand extends JoinCommand {
     @Argument(label = "NODE=HOST:PORT")
     private String node = "";
 
@@ -28,6 +28,6 @@ final class ClusterAddCommand extends NodesCommand {
         if (equals < 1 || equals == node.length() - 1) {
             throw new BadOptionException("'" + node + "' is not NODE=HOST:PORT, as in d=lock4:7660");
         }
-        return admin.letIn(node.substring(0, equals), node.substring(equals + 1));
+        return letIn(admin, node.substring(0, equals), node.substring(equals + 1));
     }
 }

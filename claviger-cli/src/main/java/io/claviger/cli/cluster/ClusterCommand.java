@@ -13,6 +13,7 @@ import io.claviger.cli.options.Command;
             "  claviger cluster replace c                  after c has lost its disk",
             "  claviger cluster add d=lock4                a new node",
             "  claviger cluster remove d                   a node that you no longer need",
+            "  claviger cluster cancel                     stop an add or replace",
             ""
         },
         usage = "claviger cluster COMMAND",
@@ -20,6 +21,7 @@ import io.claviger.cli.options.Command;
             ClusterStatusCommand.class,
             ClusterAddCommand.class,
             ClusterReplaceCommand.class,
-            ClusterRemoveCommand.class
+            ClusterRemoveCommand.class,
+            ClusterCancelCommand.class
         })
 public final class ClusterCommand extends GroupCommand {}

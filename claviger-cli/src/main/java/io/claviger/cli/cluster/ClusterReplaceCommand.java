@@ -13,7 +13,7 @@ import java.util.List;
         header = {"Add a node to the cluster again after it has lost its disk.", ""},
         usage = "claviger cluster replace [options] NODE",
         description = "Start the node first, with the same options and an empty data directory.")
-final class ClusterReplaceCommand extends NodesCommand {
+final class ClusterReplaceCommand extends JoinCommand {
     @Argument(label = "NODE")
     private String node = "";
 
@@ -23,6 +23,6 @@ final class ClusterReplaceCommand extends NodesCommand {
 
     @Override
     List<Node> nodes(RemoteAdmin admin) {
-        return admin.letIn(node, "");
+        return letIn(admin, node, "");
     }
 }

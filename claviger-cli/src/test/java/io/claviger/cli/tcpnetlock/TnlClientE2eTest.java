@@ -8,7 +8,6 @@ import io.claviger.testkit.UnknownHost;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -112,21 +111,20 @@ class TnlClientE2eTest {
         }
     }
 
+    /** The tool must notice the loss by itself: its next keep-alive is due long after the test. */
     @ParameterizedTest
     @CsvSource({"close, --info", "reset, --info", "close, --keep-alive", "reset, --keep-alive"})
     void lostServerIs122_withAndWithoutKeepAlive(String how, String option) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool =
-                        ToolProcess.start(directory, TnlClient.class, "--port", server.port(), option, "n")) {
+                ToolProcess tool = ToolProcess.start(
+                        directory, TnlClient.class, "--port", server.port(), option, "--keep-alive-secs=3600", "n")) {
             tool.untilOutput("ok\n");
-            long start = System.nanoTime();
             if (how.equals("close")) {
                 server.closeConnections();
             } else {
                 server.resetConnections();
             }
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(2));
             assertThat(tool.err()).endsWith(LOST);
         }
     }

@@ -51,7 +51,6 @@ class TnlDoLostServerE2eTest {
                 ToolProcess tool = start(server, familyOf("sleep 300; exit 0"))) {
             untilFamily(4);
 
-            long start = System.nanoTime();
             if (how.equals("close")) {
                 server.closeConnections();
             } else {
@@ -59,8 +58,8 @@ class TnlDoLostServerE2eTest {
             }
 
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(4));
             assertThat(ToolProcess.survivors(pids())).isEmpty();
+            // If a process had lasted until the end of the grace, a second line would report the KILL.
             assertThat(tool.err()).hasLineCount(1).startsWith(LOST).endsWith("Stopping the command.\n");
         }
     }

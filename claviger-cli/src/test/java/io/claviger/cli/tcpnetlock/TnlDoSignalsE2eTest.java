@@ -145,16 +145,16 @@ class TnlDoSignalsE2eTest {
     void serverLostWhileTheCommandIsBeingStopped_is122_andStopsAllAtOnce() throws Exception {
         Path pids = file("pids");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = start(server, "trap '' HUP; echo $$ >" + pids + "; while :; do sleep 0.1; done")) {
+                ToolProcess tool =
+                        start(server, "trap 'echo hup' HUP; echo $$ >" + pids + "; while :; do sleep 0.1; done")) {
             ToolProcess.until("it runs", () -> ToolProcess.survivors(pids).size() == 1);
-            long start = System.nanoTime();
             tool.signal("HUP");
-            Thread.sleep(500);
+            tool.untilOutput("hup");
             assertThat(tool.running()).isTrue();
             server.closeConnections();
 
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(CommandRun.GRACE);
+            assertThat(tool.err()).contains("Stopping the command").doesNotContain("KILL");
             assertThat(ToolProcess.survivors(pids)).isEmpty();
         }
     }

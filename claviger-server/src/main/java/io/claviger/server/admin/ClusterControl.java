@@ -4,6 +4,7 @@ import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -25,6 +26,11 @@ public interface ClusterControl {
 
     /** Answers a request. Must not block. */
     CompletionStage<Response.Nodes> answer(Request.ManageNodes request);
+
+    /** Returns the names of the nodes whose state differs from that of the majority, as the comparisons have found. */
+    default Set<String> differing() {
+        return Set.of();
+    }
 
     /** Returns the nodes as the leader knows them, without asking them; empty without a cluster. */
     List<Node> nodes();

@@ -423,8 +423,7 @@ public final class Console {
                 runtime.totalMemory() - runtime.freeMemory(),
                 runtime.maxMemory(),
                 nodes.stream()
-                        .map(node ->
-                                Views.Node.of(node, newest, server.cluster().vitals(node.name())))
+                        .map(node -> Views.Node.of(node, newest, server.cluster()))
                         .toList(),
                 Views.Happened.all(labels, server.history().newest("", Console::isAboutServers, 0, MAX_STARTS)),
                 server.history().metrics().rates().after(ratesAfter));

@@ -5,6 +5,8 @@ import io.claviger.server.metrics.LockMeters;
 import io.claviger.server.net.Front;
 import io.claviger.wire.Shortage;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -13,6 +15,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
@@ -23,6 +26,8 @@ import java.util.function.ToDoubleFunction;
  */
 public final class PrometheusPage {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    private final ClusterControl cluster;
+    private final MultiGauge differing;
     private volatile State state = new State(0, 0, 0, 0, 0);
     private volatile List<Shortage> full = List.of();
 
@@ -53,10 +58,14 @@ public final class PrometheusPage {
                     .tag("resource", resource.word())
                     .register(registry);
         }
-        Gauge.builder("claviger.cluster.nodes", server.cluster(), cluster -> count(cluster, true))
+        cluster = server.cluster();
+        differing = MultiGauge.builder("claviger.cluster.state.differs")
+                .description("1 if the state of the node differs from that of the majority")
+                .register(registry);
+        Gauge.builder("claviger.cluster.nodes", cluster, nodes -> count(nodes, true))
                 .description("Nodes of the cluster that answer the leader; 0 without a cluster")
                 .register(registry);
-        Gauge.builder("claviger.cluster.nodes.failed", server.cluster(), cluster -> count(cluster, false))
+        Gauge.builder("claviger.cluster.nodes.failed", cluster, nodes -> count(nodes, false))
                 .description("Nodes of the cluster that do not answer the leader")
                 .register(registry);
         for (Front front : server.fronts()) {
@@ -85,7 +94,22 @@ public final class PrometheusPage {
     public String text(State now, List<Shortage> fullNow, String contentType) {
         full = fullNow;
         state = now;
+        listNodes();
         return registry.scrape(contentType);
+    }
+
+    /** Gives each member a series. Without a cluster, there is one series with an empty name. */
+    private void listNodes() {
+        List<String> names = cluster.nodes().stream()
+                .map(ClusterControl.Node::name)
+                .distinct()
+                .toList();
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        for (String name : names.isEmpty() ? List.of("") : names) {
+            rows.add(MultiGauge.Row.of(
+                    Tags.of("node", name), cluster, nodes -> nodes.differing().contains(name) ? 1 : 0));
+        }
+        differing.register(rows);
     }
 
     private static long count(ClusterControl cluster, boolean answering) {

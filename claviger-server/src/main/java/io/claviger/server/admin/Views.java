@@ -242,8 +242,10 @@ final class Views {
             long lagEntries,
             @Nullable Double uptimeSeconds,
             @Nullable Double diskSeconds,
-            @Nullable Boolean diskFull) {
-        static Node of(ClusterControl.Node node, long newestEntry, Optional<ClusterControl.Vitals> vitals) {
+            @Nullable Boolean diskFull,
+            boolean differs) {
+        static Node of(ClusterControl.Node node, long newestEntry, ClusterControl cluster) {
+            Optional<ClusterControl.Vitals> vitals = cluster.vitals(node.name());
             return new Node(
                     node.name(),
                     node.address(),
@@ -256,7 +258,8 @@ final class Views {
                     vitals.filter(told -> told.diskNanos() > 0)
                             .map(told -> told.diskNanos() / NANOS_PER_SECOND)
                             .orElse(null),
-                    vitals.map(ClusterControl.Vitals::diskFull).orElse(null));
+                    vitals.map(ClusterControl.Vitals::diskFull).orElse(null),
+                    cluster.differing().contains(node.name()));
         }
     }
 

@@ -59,6 +59,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final LoggedState state;
     private final Membership membership;
     private final RaftLog entries;
+    private final StateChecks checks;
     private final NodeSurvey survey;
     private final Tunnels tunnels;
     private final long startedNanos = System.nanoTime();
@@ -123,8 +124,10 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         try {
             this.membership = new Membership(config, directory, ports, this::answer, state, new Changes());
             this.entries = membership.log();
-            this.survey = new NodeSurvey(config, membership, this::report);
+            this.checks = new StateChecks(directory.peer(), entries);
+            this.survey = new NodeSurvey(config, membership, checks, this::report);
             this.tunnels = new Tunnels(entries.port(), roles::front);
+            checks.start();
             turns.execute(this::createClusterIfDue);
             turns.scheduleWithFixedDelay(guarded(this::watch), WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
             complete.complete(null);
@@ -194,7 +197,9 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             }
             entries.settle();
             log.info("This node leads the cluster");
-            roles.lead(Recovery.lead(machineLoop, entries, state, keptLease, history), survey);
+            Sequencer sequencer = Recovery.lead(machineLoop, entries, state, keptLease, history);
+            membership.changes().leadWith(sequencer);
+            roles.lead(sequencer, survey);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
             entries.passLeadershipOn();
@@ -244,7 +249,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         }
         return question.startsWith(EVENTS)
                 ? history.exchange(question.substring(EVENTS.length()))
-                : "a node of another version asks";
+                : checks.answer(question).orElse("a node of another version asks");
     }
 
     private NodeReport report() {
@@ -322,6 +327,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     @Override
     public void close() {
         closed = true;
+        checks.close();
         entries.passLeadershipOn();
         turns.shutdownNow();
         try {

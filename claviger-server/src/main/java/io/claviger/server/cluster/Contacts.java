@@ -17,6 +17,7 @@ final class Contacts {
     private final LongSupplier clock;
     private final Contact unknown;
     private final Map<String, Contact> contacts = new ConcurrentHashMap<>();
+    private final Map<String, Long> copied = new ConcurrentHashMap<>();
 
     /**
      * The state of a member.
@@ -48,6 +49,16 @@ final class Contacts {
                 peer,
                 (id, known) ->
                         new Contact(clock.getAsLong(), Math.max(stored, known == null ? 0 : known.stored), disk));
+    }
+
+    /** Notes that a node asks for the part of this node's snapshot that begins at an offset. */
+    void copying(String peer, long offset) {
+        copied.put(peer, offset);
+    }
+
+    /** Returns how much a node had of the snapshot when it last asked for a part. */
+    long copiedBytes(String peer) {
+        return copied.getOrDefault(peer, 0L);
     }
 
     /** Returns how long a member has been silent; since the start of this node if it was never heard. */

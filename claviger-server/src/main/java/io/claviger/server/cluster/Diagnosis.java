@@ -15,6 +15,9 @@ final class Diagnosis {
     /** The start of the question that {@link #answer} answers. The id of the asking node follows. */
     static final String QUESTION = "standing ";
 
+    /** The question that {@link #members} answers. */
+    static final String MEMBERS = "members";
+
     private final ClusterConfig config;
     private final Membership membership;
     private final RaftLog entries;
@@ -28,11 +31,59 @@ final class Diagnosis {
     /** Explains why this member finds no leader. <b>Blocks.</b> */
     String ofMember() {
         Card own = membership.card();
-        List<Other> others = entries.members().stream()
+        List<Member> members = entries.members();
+        List<Other> others = examine(members, own);
+        if (others.stream().noneMatch(other -> other.state().hasLeader())) {
+            Optional<String> cause = missedChange(members).or(() -> unfinishedChange(own));
+            if (cause.isPresent()) {
+                return cause.get();
+            }
+        }
+        return NextStep.ofMember(config.node(), config.address(), others);
+    }
+
+    private List<Other> examine(List<Member> members, Card own) {
+        return members.stream()
                 .filter(member -> !member.peer().equals(own.peer()))
                 .map(member -> examine(member, own))
                 .toList();
-        return NextStep.ofMember(config.node(), config.address(), others);
+    }
+
+    private Optional<String> unfinishedChange(Card own) {
+        List<Member> former = entries.formerMembers();
+        return NextStep.ofUnfinishedChange(
+                examine(former, own),
+                former.stream().anyMatch(member -> member.peer().equals(own.peer())));
+    }
+
+    /** Looks for a node with a newer log and other members, also among the nodes that only {@code --cluster} names. */
+    private Optional<String> missedChange(List<Member> members) {
+        KnownMembers own = known();
+        return Stream.concat(members.stream().map(Member::address), config.members().values().stream())
+                .distinct()
+                .filter(address -> !address.equals(config.address()))
+                .flatMap(address -> knownAt(address).stream())
+                .filter(other -> other.isNewerThan(own))
+                .findFirst()
+                .map(other -> NextStep.ofMissedChange(other.node(), other.names()));
+    }
+
+    private Optional<KnownMembers> knownAt(ServerAddress node) {
+        try {
+            return KnownMembers.decode(entries.ask(node, MEMBERS, Membership.ANSWER_SECONDS));
+        } catch (IOException silent) {
+            return Optional.empty();
+        }
+    }
+
+    private KnownMembers known() {
+        List<String> peers = entries.members().stream().map(Member::peer).toList();
+        return new KnownMembers(membership.card().group(), config.node(), entries.lastStored(), peers);
+    }
+
+    /** Returns the members that this node knows, for another node. */
+    String members() {
+        return known().encode();
     }
 
     /** Explains what this node waits for, now that a cluster exists without it. <b>Blocks.</b> */
@@ -42,7 +93,12 @@ final class Diagnosis {
         for (Map.Entry<ServerAddress, Card> each : cards.entrySet()) {
             others.add(new Other(each.getValue().node(), stateAt(each.getKey(), each.getValue(), own)));
         }
-        return NextStep.ofNewNode(config.node(), own.hasData(), others);
+        config.members().forEach((name, address) -> {
+            if (!name.equals(config.node()) && !cards.containsKey(address)) {
+                others.add(new Other(name, NodeState.SILENT));
+            }
+        });
+        return NextStep.ofNewNode(config.node(), config.address(), own.hasData(), others);
     }
 
     private Other examine(Member member, Card own) {

@@ -1,5 +1,6 @@
 package io.claviger.server.cluster;
 
+import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.rpc.Connection;
@@ -7,6 +8,7 @@ import com.alipay.sofa.jraft.rpc.RaftServerService;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
@@ -22,10 +24,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes the calls of members to JRaft, and limits those that wait for the disk. Called on the event loop. */
+/** Passes the calls of members to JRaft, and limits those that wait for the disk. Called on the event loop,
+ * which never calls JRaft: its lock is held while a vote is written. */
 final class IncomingCalls implements NodePort.Receiver {
     /** With this many bytes of entries that wait for the disk, further entries are refused: 8 MiB. */
     static final long MAX_WAITING_BYTES = 8 << 20;
+
+    /** With this many entries and heartbeats that wait for JRaft's lock, further ones are refused. */
+    static final int MAX_ORDERED_CALLS = 256;
 
     /** How many other calls may run. Each has a thread, because it may wait for the disk. */
     static final int MAX_SLOW_CALLS = 32;
@@ -36,7 +42,9 @@ final class IncomingCalls implements NodePort.Receiver {
     private final Contacts contacts;
     private final ElectionTimeout timeout;
     private final Supplier<DiskState> disk;
+    private final Executor ordered;
     private final Executor slow;
+    private final Semaphore orderedCalls = new Semaphore(MAX_ORDERED_CALLS);
     private final AtomicLong waitingBytes = new AtomicLong();
     private final Semaphore slowCalls = new Semaphore(MAX_SLOW_CALLS);
 
@@ -45,11 +53,13 @@ final class IncomingCalls implements NodePort.Receiver {
             Contacts contacts,
             ElectionTimeout timeout,
             Supplier<DiskState> disk,
+            Executor ordered,
             Executor slow) {
         this.node = node;
         this.contacts = contacts;
         this.timeout = timeout;
         this.disk = disk;
+        this.ordered = ordered;
         this.slow = slow;
     }
 
@@ -57,17 +67,23 @@ final class IncomingCalls implements NodePort.Receiver {
     public void receive(String peer, byte[] form, Consumer<byte[]> answer) {
         Message request = RaftMessages.decode(form);
         contacts.calledBy(peer);
+        if (request instanceof GetFileRequest part) {
+            contacts.copying(peer, part.getOffset());
+        }
         if (request instanceof AppendEntriesRequest entries) {
-            // Entries must keep their order, so they stay on this thread. JRaft writes them on another one.
             long bytes = entries.getData().size();
             boolean isBusy = waitingBytes.getAndAdd(bytes) > MAX_WAITING_BYTES && bytes > 0;
             RpcRequestClosure done = closure(request, answer.andThen(sent -> waitingBytes.addAndGet(-bytes)));
-            if (isBusy) {
+            if (isBusy || !orderedCalls.tryAcquire()) {
                 refuse(done);
+                timeout.ledBy(peer);
             } else {
-                handle(request, done);
+                ordered.execute(() -> {
+                    handle(request, done);
+                    timeout.ledBy(peer);
+                    orderedCalls.release();
+                });
             }
-            timeout.ledBy(peer);
         } else if (slowCalls.tryAcquire()) {
             slow.execute(() -> {
                 handle(request, closure(request, answer));
@@ -80,7 +96,8 @@ final class IncomingCalls implements NodePort.Receiver {
 
     @Override
     public void disconnected(String peer) {
-        timeout.disconnected(peer);
+        // After its last call, which would make it the leader again.
+        ordered.execute(() -> timeout.disconnected(peer));
     }
 
     private static void refuse(RpcRequestClosure done) {
@@ -103,7 +120,7 @@ final class IncomingCalls implements NodePort.Receiver {
     /** Returns the answer, or null if JRaft gives it later. */
     private static @Nullable Message dispatch(RaftServerService node, Message request, RpcRequestClosure done) {
         if (request instanceof AppendEntriesRequest entries) {
-            return node.handleAppendEntriesRequest(entries, done);
+            return append(node, entries, done);
         } else if (request instanceof RequestVoteRequest vote) {
             return vote.getPreVote() ? node.handlePreVoteRequest(vote) : node.handleRequestVoteRequest(vote);
         } else if (request instanceof TimeoutNowRequest takeOver) {
@@ -112,6 +129,21 @@ final class IncomingCalls implements NodePort.Receiver {
             return node.handleInstallSnapshot(snapshot, done);
         }
         return FileService.getInstance().handleGetFile((GetFileRequest) request, done);
+    }
+
+    private static @Nullable Message append(RaftServerService node, AppendEntriesRequest call, RpcRequestClosure done) {
+        Message answer = node.handleAppendEntriesRequest(call, done);
+        // Only the refusal of a current leader names the last entry.
+        if (answer instanceof AppendEntriesResponse refusal
+                && !refusal.getSuccess()
+                && refusal.hasLastLogIndex()
+                && node instanceof Node raft) {
+            long applied = raft.getLastAppliedLogIndex();
+            if (call.getPrevLogIndex() < applied) {
+                return node.handleAppendEntriesRequest(AppliedEntries.without(call, applied), done);
+            }
+        }
+        return answer;
     }
 
     private RpcRequestClosure closure(Message request, Consumer<byte[]> answer) {

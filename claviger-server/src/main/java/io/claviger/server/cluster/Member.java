@@ -11,6 +11,11 @@ import io.claviger.ServerAddress;
 record Member(String peer, ServerAddress address) {
     /** Returns the name of the node. */
     String node() {
+        return nodeOf(peer);
+    }
+
+    /** Returns the name of the node with an id. */
+    static String nodeOf(String peer) {
         return peer.substring(0, peer.indexOf('-'));
     }
 }

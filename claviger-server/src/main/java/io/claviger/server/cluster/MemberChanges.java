@@ -1,92 +1,226 @@
 package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
+import io.claviger.engine.Command;
 import io.claviger.server.ClusterConfig;
-import io.claviger.wire.Request;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.wire.Request.ManageNodes;
+import io.claviger.wire.Response;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Adds, replaces and removes members for an administrator. Thread-safe. */
+/**
+ * Adds, replaces and removes members for an administrator, one at a time. A change continues if its client goes away, and
+ * the same request then waits for it. Thread-safe.
+ */
 final class MemberChanges {
+    /** A stopped change ends within two election timeouts, unless the new node is still being invited. */
+    private static final long CANCEL_SECONDS = 30;
+
     private static final Logger log = LoggerFactory.getLogger(MemberChanges.class);
 
+    private final ClusterConfig config;
     private final Membership membership;
     private final RaftLog entries;
+    private final AtomicReference<@Nullable Running> running = new AtomicReference<>();
+    private volatile @Nullable Sequencer sequencer;
 
-    MemberChanges(Membership membership) {
+    /** A request that is being carried out. It ends with the problem, or with an empty text. */
+    private record Running(ManageNodes request, MemberChange change, CompletableFuture<String> result) {
+        boolean isFor(ManageNodes other) {
+            return request.node().equals(other.node()) && request.address().equals(other.address());
+        }
+
+        String text() {
+            return "node '" + request.node() + "' is being " + (request.isRemoval() ? "removed" : "added");
+        }
+    }
+
+    MemberChanges(ClusterConfig config, Membership membership) {
+        this.config = config;
         this.membership = membership;
         this.entries = membership.log();
     }
 
+    /** Notes the sequencer with which this node leads now. */
+    void leadWith(Sequencer leading) {
+        sequencer = leading;
+    }
+
+    private CompletionStage<?> write() {
+        Sequencer leading = sequencer;
+        return leading == null
+                ? CompletableFuture.failedFuture(new RejectedExecutionException("this node does not lead"))
+                : leading.submit(new Command.Tick());
+    }
+
     /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */
-    String manage(Request.ManageNodes request) {
+    String manage(ManageNodes request) {
         if (request.node().isEmpty()) {
             return "";
         }
-        return request.address().equals(Request.ManageNodes.REMOVE)
-                ? remove(request.node())
-                : letIn(request.node(), request.address());
+        if (request.isCancel()) {
+            return cancel();
+        }
+        Running own = new Running(request, new MemberChange(System::nanoTime, this::write), new CompletableFuture<>());
+        Running other = running.compareAndExchange(null, own);
+        if (other != null) {
+            return other.isFor(request)
+                    ? other.result.join()
+                    : "another change is under way: " + other.text() + ". Wait for it, or run: claviger cluster cancel";
+        }
+        String problem = "the change has failed. Read the log of the leader";
+        try {
+            problem = carryOut(request, own.change);
+        } catch (RuntimeException broken) {
+            log.error("The members cannot be changed", broken);
+        } finally {
+            running.set(null);
+            own.result.complete(problem);
+        }
+        return problem;
     }
 
-    private String remove(String node) {
-        List<Member> known = entries.members();
-        List<Member> others =
-                known.stream().filter(member -> !member.node().equals(node)).toList();
-        if (others.size() == known.size()) {
-            return "there is no node '" + node + "'";
+    private String cancel() {
+        Running current = running.get();
+        if (current == null) {
+            return "no change of members is under way";
         }
-        if (others.stream().noneMatch(member -> member.peer().equals(entries.leader()))) {
-            return "node '" + node + "' leads the cluster. Restart it, so that another node leads, and try again";
+        current.change.stop("an administrator has cancelled the change");
+        String problem = current.result
+                .copy()
+                .completeOnTimeout("", CANCEL_SECONDS, TimeUnit.SECONDS)
+                .join();
+        if (problem.isEmpty() || problem.equals(MemberChanger.UNCONFIRMED)) {
+            return "it is too late to cancel: " + current.text() + ". See claviger cluster status";
         }
-        if (others.size() < ClusterConfig.LEAST_NODES) {
-            return "a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first";
-        }
-        try {
-            entries.setMembers(known, others);
-            log.info("Node {} no longer belongs to the cluster", node);
-            return "";
-        } catch (IOException failed) {
-            return String.valueOf(failed.getMessage());
-        }
+        return problem.equals(MemberChanger.DEPOSED) ? problem : "";
     }
 
-    /** Adds a node, or replaces the member with its name. Returns the problem, or an empty text. <b>Blocks.</b> */
-    private String letIn(String node, String address) {
+    /** Returns the rows of {@code claviger cluster status}, with the progress of a node that is being added. */
+    List<Response.Node> withProgress(List<Response.Node> members) {
+        Running current = running.get();
+        List<Response.Node> rows = new ArrayList<>(members);
+        for (MemberChange.Joining each : current == null ? List.<MemberChange.Joining>of() : current.change.joining()) {
+            Member node = each.node();
+            if (entries.members().stream().noneMatch(member -> member.peer().equals(node.peer()))) {
+                Response.Node row =
+                        new Response.Node(node.node(), node.address().toString(), ManageNodes.JOINS + each.progress());
+                rows.removeIf(former -> former.name().equals(row.name()));
+                rows.add(row);
+            }
+        }
+        rows.sort(Comparator.comparing(Response.Node::name));
+        return rows;
+    }
+
+    private String carryOut(ManageNodes request, MemberChange change) {
         try {
-            List<Member> known = entries.members();
-            Optional<Member> former =
-                    known.stream().filter(member -> member.node().equals(node)).findFirst();
-            if (former.isEmpty() && address.isEmpty()) {
-                return "there is no node '" + node + "'; to add a new one, run: claviger cluster add " + node
-                        + "=HOST:PORT";
+            if (request.isRemoval()) {
+                remove(request.node(), change);
+            } else {
+                letIn(request.node(), request.address(), change);
             }
-            ServerAddress where = address.isEmpty()
-                    ? former.orElseThrow().address()
-                    : ServerAddress.parse(address, ClusterConfig.DEFAULT_PORT);
-            Card card = membership.ask(where);
-            if (!card.node().equals(node)) {
-                return "the node at " + where + " is '" + card.node() + "'";
-            }
-            Member next = new Member(card.peer(), where);
-            if (former.filter(member -> member.peer().equals(card.peer())).isPresent()) {
-                // A node that has moved announces its address by itself.
-                boolean hasMoved =
-                        !address.isEmpty() && !entries.joinedMembers().contains(next);
-                return hasMoved ? "" : "node '" + node + "' is a member already";
-            }
-            membership.invite(where);
-            List<Member> members = new ArrayList<>(known);
-            members.removeIf(member -> member.node().equals(node));
-            members.add(next);
-            entries.setMembers(known, members);
-            log.info("Node {} at {} belongs to the cluster now", node, where);
             return "";
         } catch (IOException | IllegalArgumentException failed) {
+            if (!change.joining().isEmpty()) {
+                // The client may be gone by now.
+                log.warn("Adding node {} has ended: {}", request.node(), failed.getMessage());
+            }
             return String.valueOf(failed.getMessage());
         }
+    }
+
+    private void remove(String node, MemberChange change) throws IOException {
+        List<Member> known = entries.members();
+        List<Member> others = without(node, known);
+        if (others.size() == known.size()) {
+            throw new IOException("there is no node '" + node + "'");
+        }
+        requireFollower(node);
+        if (others.size() < ClusterConfig.LEAST_NODES) {
+            throw new IOException("a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first");
+        }
+        entries.changer().replace(known, others, change);
+        log.info("Node {} no longer belongs to the cluster", node);
+    }
+
+    private static List<Member> without(String node, List<Member> members) {
+        return members.stream().filter(member -> !member.node().equals(node)).toList();
+    }
+
+    private void requireFollower(String node) throws IOException {
+        if (node.equals(config.node())) {
+            throw new IOException(
+                    "node '" + node + "' leads the cluster. Restart it, so that another node leads, and try again");
+        }
+    }
+
+    /** Adds a node, or replaces the member with its name. */
+    private void letIn(String node, String address, MemberChange change) throws IOException {
+        List<Member> known = entries.members();
+        List<Member> members = new ArrayList<>(without(node, known));
+        if (members.size() == known.size() && address.isEmpty()) {
+            throw new IOException("there is no node '" + node + "'; to add a new one, run: claviger cluster add " + node
+                    + "=HOST:PORT");
+        }
+        if (members.size() >= ClusterConfig.MOST_NODES) {
+            throw new IOException("a cluster has " + ClusterConfig.MOST_NODES + " nodes at most. Remove one first");
+        }
+        Member next = address.isEmpty()
+                ? findAgain(node, known)
+                : nodeAt(node, ServerAddress.parse(address, ClusterConfig.DEFAULT_PORT));
+        if (known.stream().anyMatch(member -> member.peer().equals(next.peer()))) {
+            // A node that has moved announces its address by itself.
+            if (address.isEmpty() || entries.joinedMembers().contains(next)) {
+                throw new IOException("node '" + node + "' is a member already");
+            }
+            return;
+        }
+        requireFollower(node);
+        membership.invite(next.address());
+        members.add(next);
+        entries.changer().replace(known, members, change);
+        log.info("Node {} at {} belongs to the cluster now", node, next.address());
+    }
+
+    private Member nodeAt(String node, ServerAddress address) throws IOException {
+        Card card = membership.ask(address);
+        if (!card.node().equals(node)) {
+            throw new IOException("the node at " + address + " is '" + card.node() + "'");
+        }
+        return new Member(card.peer(), address);
+    }
+
+    /** Finds the node with a member's name. A node without data announces no move, so this one may know an old address. */
+    private Member findAgain(String node, List<Member> known) throws IOException {
+        List<ServerAddress> addresses = Stream.concat(
+                        known.stream()
+                                .filter(member -> member.node().equals(node))
+                                .map(Member::address),
+                        Stream.ofNullable(config.members().get(node)))
+                .distinct()
+                .toList();
+        List<String> problems = new ArrayList<>();
+        for (ServerAddress address : addresses) {
+            try {
+                return nodeAt(node, address);
+            } catch (IOException notThere) {
+                problems.add(String.valueOf(notThere.getMessage()));
+            }
+        }
+        throw new IOException(String.join("; ", problems) + ". Start node " + node
+                + " first. If it has another address, run: claviger cluster add " + node + "=HOST:PORT");
     }
 }

@@ -2,8 +2,6 @@ package io.claviger.server.cluster;
 
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
-import com.alipay.sofa.jraft.error.RaftError;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -15,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  * <p>The log keeps the address with which a member joined. Messages can be sent to another one.
  */
 final class MemberList {
-    /** How long a new member may stay silent. */
-    private static final long JOIN_NANOS = 20_000_000_000L;
-
     private final RaftNode node;
     private final NodePort port;
     private volatile List<Member> joined = List.of();
@@ -61,31 +56,23 @@ final class MemberList {
                 .orElse(member);
     }
 
-    /** See {@link RaftLog#setMembers}. */
-    synchronized void replace(List<Member> former, List<Member> members) throws IOException {
-        update();
-        if (!current().equals(former)) {
-            throw new IOException("the members have changed meanwhile");
-        }
+    boolean contains(Member member) {
+        return joined.stream().anyMatch(known -> known.peer().equals(member.peer()));
+    }
+
+    /** Asks JRaft once to replace the members. {@link MemberChanger} calls this, when no change is under way. */
+    CompletableFuture<Status> change(List<Member> members) {
         members.forEach(port::redirect);
         Configuration next = new Configuration(
                 members.stream().map(this::named).map(PortRpc::peer).toList());
-        long end = System.nanoTime() + JOIN_NANOS;
-        Status status;
-        do {
-            // JRaft gives up if a new member is silent for one election timeout, and a cold JVM can be.
-            CompletableFuture<Status> done = new CompletableFuture<>();
-            change = new Change(joined, done);
-            node.get().changePeers(next, done::complete);
-            status = done.join();
-        } while (status.getRaftError() == RaftError.ECATCHUP && System.nanoTime() - end < 0);
-        change = null;
-        update();
-        if (!status.isOk()) {
-            boolean isSilent = status.getRaftError() == RaftError.ECATCHUP;
-            throw new IOException(
-                    "the nodes do not agree: " + (isSilent ? "the new node does not answer" : status.getErrorMsg()));
-        }
+        CompletableFuture<Status> done = new CompletableFuture<>();
+        change = new Change(joined, done);
+        node.get().changePeers(next, done::complete);
+        return done.whenComplete((status, failure) -> change = null);
+    }
+
+    boolean isChanging() {
+        return change != null;
     }
 
     /**

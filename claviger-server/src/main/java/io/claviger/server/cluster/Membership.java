@@ -57,6 +57,7 @@ final class Membership {
     private final UnaryOperator<String> otherAnswers;
     private final LoggedState state;
     private final RaftLog entries;
+    private final MemberChanges changes;
 
     /** Completes when this object can answer. Other nodes may ask as soon as the log is open. */
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -94,6 +95,7 @@ final class Membership {
         this.state = state;
         this.entries = new RaftLog(
                 directory.log(), directory.peer(), config.address(), tls(config), this::answer, state, elections);
+        this.changes = new MemberChanges(config, this);
         ready.complete(null);
         try {
             if (directory.group().isPresent()) {
@@ -128,6 +130,10 @@ final class Membership {
 
     RaftLog log() {
         return entries;
+    }
+
+    MemberChanges changes() {
+        return changes;
     }
 
     private static @Nullable NodeTls tls(ClusterConfig config) throws IOException {
@@ -175,6 +181,9 @@ final class Membership {
         if (question.startsWith(JOIN)) {
             return join(UUID.fromString(question.substring(JOIN.length())));
         }
+        if (question.equals(Diagnosis.MEMBERS)) {
+            return diagnosis().members();
+        }
         if (question.startsWith(Diagnosis.QUESTION)) {
             return diagnosis().answer(question);
         }
@@ -220,15 +229,22 @@ final class Membership {
                 return createCluster();
             }
             Map<ServerAddress, Card> others = new LinkedHashMap<>();
+            IOException silent = null;
             for (ServerAddress address : config.members().values()) {
-                if (!address.equals(config.address())) {
-                    others.put(address, ask(address));
+                try {
+                    if (!address.equals(config.address())) {
+                        others.put(address, ask(address));
+                    }
+                } catch (IOException failed) {
+                    silent = silent == null ? failed : silent;
                 }
             }
             List<Card> cards =
                     Stream.concat(Stream.of(card()), others.values().stream()).toList();
             if (cards.stream().anyMatch(Card::isInGroup)) {
                 explainWaiting(others);
+            } else if (silent != null) {
+                throw silent;
             } else if (creator(cards).equals(config.node())) {
                 return createCluster();
             }
@@ -342,6 +358,11 @@ final class Membership {
                 entries.ask(node, JOIN + directory.group().map(UUID::toString).orElseThrow(), JOIN_SECONDS);
         if (!answer.equals(OK)) {
             throw new IOException(answer);
+        }
+        Moves search = moves;
+        if (search != null) {
+            // The node may have to fetch a snapshot from this one, before it knows any member.
+            search.announceTo(node);
         }
     }
 

@@ -132,6 +132,11 @@ final class Moves {
         if (twin.isPresent()) {
             throw twinAt(twin.get().toString());
         }
+        formerAddress()
+                .ifPresent(former -> log.info(
+                        "This node has moved from {} to {}. If that is a mistake, correct its entry in --cluster",
+                        former,
+                        config.address()));
     }
 
     private ExplainedException twinAt(String address) {
@@ -185,17 +190,19 @@ final class Moves {
         return members.stream().filter(member -> member.node().equals(node)).map(Member::address);
     }
 
+    /** Also for a node that is no member as far as this one knows: it may lead, and have a snapshot for this node. */
     private void redirect(Member member) {
-        if (addressOf(member.peer(), network.members())
+        boolean hasMoved = addressOf(member.peer(), network.members())
                 .filter(known -> !known.equals(member.address()))
-                .isPresent()) {
-            network.redirect(member);
+                .isPresent();
+        network.redirect(member);
+        if (hasMoved) {
             log.info("Node {} has moved to {}", member.node(), member.address());
         }
     }
 
-    /** Returns whether the node at an address reaches this one now. */
-    private boolean announceTo(ServerAddress node) {
+    /** Returns whether the node at an address reaches this one now. <b>Blocks.</b> */
+    boolean announceTo(ServerAddress node) {
         String answer;
         try {
             answer = network.ask(node, AT + config.address() + " " + self.encode(), ANNOUNCE_SECONDS);
@@ -233,13 +240,13 @@ final class Moves {
             }
             return OK;
         }
-        ServerAddress known = addressOf(other.peer, network.members()).orElse(address);
-        if (known.equals(address)) {
+        Optional<ServerAddress> known = addressOf(other.peer, network.members());
+        if (known.equals(Optional.of(address))) {
             return OK;
         }
-        Optional<Identity> running = identityAt(known).filter(other::isSameMember);
+        Optional<Identity> running = known.flatMap(this::identityAt).filter(other::isSameMember);
         if (running.isPresent()) {
-            return running.get().equals(other) ? OK : TWIN + known;
+            return running.get().equals(other) ? OK : TWIN + known.orElseThrow();
         }
         if (!identityAt(address).equals(Optional.of(other))) {
             return "cannot reach this node at " + address + ". Check --cluster, the firewall, and the certificate";

@@ -2,6 +2,7 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -32,7 +33,8 @@ final class NextStep {
     private static String stepOfMember(String node, ServerAddress address, List<Other> others) {
         long members = count(others, NodeState::isMember);
         if (count(others, NodeState.WITHOUT_THIS_NODE::equals) > 0) {
-            return "This node was removed or replaced. Stop it, and delete its data directory";
+            return "This node was removed or replaced, or adding it has not finished. Stop it, and delete its data"
+                    + " directory. To add it instead, run: claviger cluster add " + node + "=" + address;
         }
         if (count(others, NodeState::hasLeader) > 0 || isMajority(1 + members, others)) {
             return "Check that the other nodes can reach this one at " + address;
@@ -52,12 +54,39 @@ final class NextStep {
         return "Only a minority has the data of the cluster. If the other data directories are lost, " + RESTORE;
     }
 
+    /** Explains that this node knows former members. {@code informed} is a node that knows the later ones. */
+    static String ofMissedChange(String informed, List<String> members) {
+        return "This node finds no leader, and has missed a change of the members. They are now "
+                + String.join(", ", members) + ". Start a majority of these nodes, and read the log of node "
+                + informed;
+    }
+
+    /**
+     * Explains that an election lacks the former members of a change; empty if it does not.
+     *
+     * @param former the other members before the change; empty if no change is under way
+     * @param wasMember whether this node was a member before the change
+     */
+    static Optional<String> ofUnfinishedChange(List<Other> former, boolean wasMember) {
+        int self = wasMember ? 1 : 0;
+        int needed = (former.size() + self) / 2 + 1;
+        if (former.isEmpty() || count(former, NodeState::isMember) + self >= needed) {
+            return Optional.empty();
+        }
+        String states = former.stream().map(Other::text).collect(Collectors.joining("; "));
+        return Optional.of(
+                "This node finds no leader: a change of the members is unfinished, so an election also needs "
+                        + needed + " of the " + (former.size() + self) + " former members: " + states
+                        + ". Start the missing nodes, even one that was being removed. If their data is lost, "
+                        + RESTORE);
+    }
+
     /**
      * Explains why a node without a cluster waits, when another node has one.
      *
      * @param hasData whether this node has the data of a single server, or of a restore
      */
-    static String ofNewNode(String node, boolean hasData, List<Other> others) {
+    static String ofNewNode(String node, ServerAddress address, boolean hasData, List<Other> others) {
         String members = others.stream()
                 .filter(other -> other.state.isMember())
                 .map(other -> "node " + other.node)
@@ -69,8 +98,12 @@ final class NextStep {
                     + members + ", and start them with empty data directories. To join, empty this node's instead";
         }
         if (clusterWorks) {
-            return "This node is new, and the cluster exists. To add it as a member, run: claviger cluster replace "
-                    + node;
+            return "This node is new, and the cluster exists. If it has lost its disk, run: claviger cluster replace "
+                    + node + ". If it is a further node, run: claviger cluster add " + node + "=" + address;
+        }
+        if (count(others, NodeState.SILENT::equals) > 0) {
+            return "This node is new, and the cluster has no leader: "
+                    + others.stream().map(Other::text).collect(Collectors.joining("; ")) + ". Start the missing nodes";
         }
         if (hasData || count(others, NodeState.HAS_OWN_DATA::equals) > 0) {
             return "The cluster cannot be bootstrapped yet: the former cluster is still on " + members

@@ -4,6 +4,7 @@ import io.claviger.ServerAddress;
 import io.claviger.wire.Response;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -47,11 +48,21 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
         return nodes.stream().flatMap(node -> node.report.stream()).map(NodeReport::card);
     }
 
-    /** Returns the rows of {@code claviger cluster status}. */
-    List<Response.Node> states() {
+    /**
+     * Returns the rows of {@code claviger cluster status}.
+     *
+     * @param differing the names of the nodes whose state differs
+     */
+    List<Response.Node> states(Set<String> differing) {
         return nodes.stream()
-                .map(node -> new Response.Node(node.name, node.address.toString(), text(node)))
+                .map(node -> row(node, differing.contains(node.name)))
                 .toList();
+    }
+
+    private Response.Node row(Seen node, boolean differs) {
+        // A node without the member's data does not have the state that differs. Its text ends with a command.
+        boolean isShown = differs && (state(node).isMember() || state(node) == NodeState.SILENT);
+        return new Response.Node(node.name, node.address.toString(), text(node) + (isShown ? ", state differs" : ""));
     }
 
     private String text(Seen node) {

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +34,7 @@ final class NodeSurvey implements ClusterControl {
 
     private final ClusterConfig config;
     private final MemberChanges changes;
+    private final StateChecks checks;
     private final RaftLog entries;
     private final Supplier<NodeReport> own;
     private final Map<ServerAddress, NodeReport> reports = new ConcurrentHashMap<>();
@@ -40,9 +42,10 @@ final class NodeSurvey implements ClusterControl {
     private volatile NodeReport ownReport;
 
     /** Creates a survey. {@code own} returns the report of this node, and may read files. */
-    NodeSurvey(ClusterConfig config, Membership membership, Supplier<NodeReport> own) {
+    NodeSurvey(ClusterConfig config, Membership membership, StateChecks checks, Supplier<NodeReport> own) {
+        this.checks = checks;
         this.config = config;
-        this.changes = new MemberChanges(membership);
+        this.changes = membership.changes();
         this.entries = membership.log();
         this.own = own;
         this.ownReport = own.get();
@@ -106,6 +109,11 @@ final class NodeSurvey implements ClusterControl {
     }
 
     @Override
+    public Set<String> differing() {
+        return checks.differing();
+    }
+
+    @Override
     public List<Node> nodes() {
         return entries.nodes();
     }
@@ -117,7 +125,7 @@ final class NodeSurvey implements ClusterControl {
 
     @Override
     public List<Response.Node> states() {
-        return new NodeStates(ownReport, seen()).states();
+        return changes.withProgress(new NodeStates(ownReport, seen()).states(differing()));
     }
 
     @Override

@@ -7,7 +7,9 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.google.protobuf.Message;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiPredicate;
@@ -21,10 +23,12 @@ final class OutgoingCalls {
      */
     private static final long LEAST_MILLIS = 10_000;
 
+    private final Map<String, Executor> ordered = new ConcurrentHashMap<>();
     private final NodePort port;
     private final Contacts contacts;
     private final Supplier<DiskState> disk;
     private final BiPredicate<Member, Message> isAllowed;
+    private final StaleMembers staleMembers = new StaleMembers();
 
     /**
      * Creates the sender.
@@ -45,13 +49,16 @@ final class OutgoingCalls {
         if (!RaftMessages.isKnown(request) || !isAllowed.test(to, request)) {
             throw new RemotingException("the request is not sent");
         }
-        // Answers to entries stay on the event loop, which keeps their order and saves a change of threads.
-        Executor executor = request instanceof AppendEntriesRequest ? Runnable::run : callback.executor();
+        // Answers to entries must keep their order. JRaft reads the journal for the next ones, or writes a new term.
+        Executor executor = request instanceof AppendEntriesRequest
+                ? ordered.computeIfAbsent(to.peer(), peer -> new OrderedThread("claviger-raft-answers"))
+                : callback.executor();
         long last = lastEntry(request);
         CompletableFuture<byte[]> result = new CompletableFuture<>();
         result.thenApply(form -> note(to, last, form)).whenCompleteAsync(callback::complete, executor);
         try {
-            port.call(to, RaftMessages.encode(request, disk.get()), Math.max(millis, LEAST_MILLIS), result);
+            byte[] form = RaftMessages.encode(staleMembers.toSend(to, request), disk.get());
+            port.call(to, form, Math.max(millis, LEAST_MILLIS), result);
         } catch (RejectedExecutionException closed) {
             throw new RemotingException(closed);
         }

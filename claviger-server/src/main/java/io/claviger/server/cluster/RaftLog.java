@@ -3,6 +3,8 @@ package io.claviger.server.cluster;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
@@ -48,6 +50,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     /** With more pending entries, fewer commands would share one. */
     private static final int MAX_PENDING = 2;
 
+    /** A leader has 10 s to repair its snapshot. Then another node takes the lead. */
+    private static final long REPAIR_NANOS = 10_000_000_000L;
+
     private static final long WATCH_MILLIS = 50;
     private static final long PASS_ON_MILLIS = 1_500;
     private static final long FOUND_MILLIS = 5_000;
@@ -66,11 +71,15 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     private final ScheduledExecutorService watcher =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-raft-watch", true));
     private final JournalStorage storage;
+    private final SnapshotFiles snapshotFiles;
     private final NodeSnapshots snapshots;
+    private final NodeMachine machine;
+    private final NodeDigests digests;
     private final Succession succession;
     private final NodePort port;
     private final RaftNode node;
     private final MemberList members;
+    private final MemberChanger changer;
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile boolean isStarted;
@@ -113,12 +122,21 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
             LoggedState replica,
             Elections elections)
             throws IOException {
-        this(directory, CallerLog::open, new Member(self, address), tls, answers, replica, elections);
+        this(
+                directory,
+                CallerLog::open,
+                SnapshotStep.Listener.NONE,
+                new Member(self, address),
+                tls,
+                answers,
+                replica,
+                elections);
     }
 
     RaftLog(
             Path directory,
             Journals journals,
+            SnapshotStep.Listener steps,
             Member self,
             @Nullable NodeTls tls,
             UnaryOperator<String> answers,
@@ -138,23 +156,28 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         } catch (DamagedLogException | CorruptDataException damaged) {
             throw withAdvice(damaged);
         }
-        SnapshotFiles snapshotFiles;
         try {
-            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"));
+            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"), firstEntry(), slow, steps);
             // The port passes no call on before this node joins a group.
-            IncomingCalls incoming = new IncomingCalls(this::raft, contacts, timeout, storage::diskState, slow);
+            IncomingCalls incoming = new IncomingCalls(
+                    this::raft, contacts, timeout, this::diskState, new OrderedThread("claviger-raft-entries"), slow);
             port = new NodePort(self, tls, answers, incoming);
+        } catch (CorruptDataException damaged) {
+            storage.journal().close();
+            throw withAdvice(damaged);
         } catch (IOException | RuntimeException unusable) {
             storage.journal().close();
             throw unusable;
         }
         port.redirect(self);
         snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
-        succession = new Succession(System::nanoTime, contacts, storage::diskState);
-        NodeMachine machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
-        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, storage::diskState, this::isAllowed);
+        digests = new NodeDigests(storage, snapshotFiles);
+        succession = new Succession(System::nanoTime, contacts, this::diskState);
+        machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
+        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, this::diskState, this::isAllowed);
         node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
         members = new MemberList(node, port);
+        changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
     }
 
     private NodeImpl raft() {
@@ -205,6 +228,16 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     /** Returns how long the recent writes to this node's disk took; 0 if there were none. */
     long diskNanos() {
         return storage.meanWriteNanos();
+    }
+
+    /** Returns the index at which the journal begins. */
+    long firstEntry() {
+        return storage.content().first();
+    }
+
+    /** A snapshot that stays damaged counts as a hanging disk, because version 0.1.0 knows no further state. */
+    private DiskState diskState() {
+        return snapshotFiles.isDamagedFor(REPAIR_NANOS) ? DiskState.HANGING : storage.diskState();
     }
 
     boolean isDiskFull() {
@@ -313,7 +346,43 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
      * @throws IOException if the members have changed since, this server does not lead, or a new member does not answer
      */
     void setMembers(List<Member> former, List<Member> next) throws IOException {
-        members.replace(former, next);
+        changer.replace(former, next, MemberChange.withoutWrites());
+    }
+
+    MemberChanger changer() {
+        return changer;
+    }
+
+    /** Returns the members before the change that this node's log ends in; empty if there is no such change. */
+    List<Member> formerMembers() {
+        List<LogEntry> changes = storage.content().memberEntries();
+        List<PeerId> former =
+                changes.isEmpty() ? null : changes.get(changes.size() - 1).getOldPeers();
+        return Objects.requireNonNullElse(former, List.<PeerId>of()).stream()
+                .map(peer -> port.routed(PortRpc.member(peer.getEndpoint())))
+                .toList();
+    }
+
+    NodeDigests digests() {
+        return digests;
+    }
+
+    /**
+     * Returns the newest confirmed entry on the leader's disk. <b>Blocks</b> while a vote is written.
+     *
+     * @throws IllegalStateException if this node does not lead. Then its disk may still have entries that were replaced
+     */
+    LogId lastConfirmed() {
+        long applied = raft().getLastAppliedLogIndex();
+        if (!raft().isLeader()) {
+            throw new IllegalStateException("this node does not lead");
+        }
+        return digests.storedUpTo(applied);
+    }
+
+    /** Returns the index of the last entry on this node's disk. */
+    long lastStored() {
+        return storage.content().last();
     }
 
     // ------------------------------------------------------------------------------------------ the leader
@@ -322,15 +391,18 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         try {
             node.adjust();
             members.update();
-            snapshots.requestIfDue(done -> raft().snapshot(done));
+            if (!digests.holdsSnapshots()) {
+                snapshots.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
+            }
             Optional<Member> better = succession.successor(
                     leads() ? members.joined() : List.of(), storage.content().last());
             if (better.isPresent()) {
-                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs";
+                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs, or has a damaged snapshot";
                 log.warn(
                         "The disk of this node {}. Node {} takes the lead",
                         disk,
                         better.get().node());
+                changer.stopChange("the disk of the leader " + disk);
                 transferTo(better.get());
             }
         } catch (RuntimeException broken) {
@@ -339,6 +411,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     }
 
     private boolean isAllowed(Member to, Message request) {
+        if (changer.isMuted(to) || StaleMembers.removesReceiverEarly(request)) {
+            return false;
+        }
         if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
             return succession.mayStand(timeout.leaderlessNanos());
         }

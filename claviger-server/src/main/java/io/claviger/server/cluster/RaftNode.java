@@ -11,9 +11,11 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
 import com.alipay.sofa.jraft.storage.SnapshotStorage;
+import com.google.protobuf.Message;
 import io.claviger.engine.CorruptDataException;
 import java.io.IOException;
 import java.util.Comparator;
@@ -33,14 +35,14 @@ import org.jspecify.annotations.Nullable;
  * would never stand for election. So the node takes its name from the log, and is opened again when the log first names it.
  */
 final class RaftNode {
-    /** A new member counts as complete when it lacks no more entries. JRaft's default is 1,000. */
-    private static final int CATCH_UP_ENTRIES = 16;
-
     /** The calls to one member that may be under way, and the bytes after which each takes no further entry. */
     private static final int PENDING_CALLS = 8;
 
     private static final int CALL_BYTES = 256 * 1024;
     private static final int CALL_MILLIS = 30_000;
+
+    /** After an hour, the copy of a snapshot begins anew. The port notices a dead follower by itself. */
+    private static final int SNAPSHOT_MILLIS = 3_600_000;
 
     /** The length of each of JRaft's four queues. */
     private static final int QUEUED_TASKS = 1024;
@@ -113,9 +115,15 @@ final class RaftNode {
 
     private void open(PeerId name, Configuration first) {
         NodeManager.getInstance().addAddress(name.getEndpoint());
-        snapshots.setServerAddr(name.getEndpoint());
+        // Not the address in the log: a new node fetches the snapshot before it knows that this one has moved.
+        snapshots.setServerAddr(PortRpc.peer(self).getEndpoint());
         // NodeOptions.validate and RaftGroupService would need Bolt.
-        NodeImpl opened = new NodeImpl(RaftProcess.GROUP, name);
+        NodeImpl opened = new NodeImpl(RaftProcess.GROUP, name) {
+            @Override
+            public Message handlePreVoteRequest(RequestVoteRequest request) {
+                return super.handlePreVoteRequest(StaleMembers.received(request, peers()));
+            }
+        };
         node = opened;
         boolean isOpen;
         try {
@@ -141,7 +149,7 @@ final class RaftNode {
         options.setLeaderLeaseTimeRatio(LEASE_PERCENT);
         options.setRpcDefaultTimeout(CALL_MILLIS);
         options.setRpcProcessorThreadPoolSize(ANSWER_THREADS);
-        options.setCatchupMargin(CATCH_UP_ENTRIES);
+        options.setRpcInstallSnapshotTimeout(SNAPSHOT_MILLIS);
         options.setTimerPoolSize(1);
         options.setDisableCli(true);
         RaftOptions raft = options.getRaftOptions();
@@ -151,6 +159,7 @@ final class RaftNode {
         raft.setDisruptorBufferSize(QUEUED_TASKS);
         raft.setMaxReplicatorInflightMsgs(PENDING_CALLS);
         raft.setMaxBodySize(CALL_BYTES);
+        raft.setMaxByteCountPerRpc(OpenSnapshot.PART_BYTES);
         return options;
     }
 

@@ -4,9 +4,12 @@ import io.claviger.server.net.Front;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.RelayedClients;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.group.ChannelGroup;
@@ -124,10 +127,28 @@ public final class Relay implements Front {
                             // The leader checks the password, so this node cannot.
                             place.passwordAccepted();
                             client.closeFuture().addListener(closed -> place.leave());
-                            client.pipeline().addLast(new Passing(client));
+                            client.pipeline().addLast(new FirstHop(), new Passing(client));
                             route(client, System.nanoTime());
                         },
                         client::close);
+    }
+
+    /**
+     * Closes the connections of other relays, which still take this node for the leader. The leader would read their
+     * header as a request, and its answer would tell the client that it has the wrong port.
+     */
+    private static final class FirstHop extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ByteBuf first = (ByteBuf) message;
+            if (first.getByte(first.readerIndex()) == RelayedClients.FIRST_BYTE) {
+                first.release();
+                context.close();
+            } else {
+                context.fireChannelRead(first);
+                context.pipeline().remove(this);
+            }
+        }
     }
 
     /** Passes a client on to the leader. Tries again while an election may be under way. */

@@ -1,188 +1,266 @@
 package io.claviger.server.cluster;
 
-import com.alipay.sofa.jraft.entity.LocalFileMetaOutter.LocalFileMeta;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
-import com.alipay.sofa.jraft.error.RaftError;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.SnapshotCopierOptions;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
-import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
-import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotWriter;
+import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.Utils;
-import com.google.protobuf.Message;
+import io.claviger.engine.CorruptDataException;
+import io.claviger.server.log.FileLog;
 import io.claviger.server.security.RareMessage;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * JRaft's directory of snapshots, with the checks that JRaft lacks.
+ * JRaft's directory of snapshots, with the checks that JRaft lacks. Thread-safe.
  *
- * <p>JRaft ignores a failure when it closes a file that it has received, and would replace the last snapshot by an
- * incomplete one. It ends the node after other failures of the disk. Here, a file must be durable and have the checksum of
- * its sender. Otherwise the last snapshot stays, and the leader tries again later.
+ * <p>A snapshot becomes the newest one only if its files are durable, intact and belong together, and if its index is greater
+ * than that of the last one. Otherwise the last one stays. JRaft lets a node make or receive only one snapshot at a time.
  */
 final class SnapshotFiles extends LocalSnapshotStorage {
-    /** After a failure, the leader's snapshots are refused for this long: 5 s. */
-    private static final long RETRY_NANOS = 5_000_000_000L;
+    /** JRaft's name for the directory that it renames. */
+    private static final String DRAFT = "temp";
 
+    private static final String REPAIR = "repair";
     private static final Logger log = LoggerFactory.getLogger(SnapshotFiles.class);
 
-    private final RaftOptions options;
-    private final RareMessage failure = new RareMessage();
-    private final AtomicReference<@Nullable SnapshotReader> received = new AtomicReference<>();
-    private volatile long nextNanos = System.nanoTime();
+    private final Path directory;
+    private final Executor background;
+    private final SnapshotStep.Listener steps;
+    private final RetryPause downloads = new RetryPause();
+    private final RareMessage failedDownload = new RareMessage();
+    private volatile @Nullable Endpoint address;
 
-    private SnapshotFiles(Path directory, RaftOptions options) {
-        super(directory.toString(), null, options);
-        this.options = options;
+    // Changed under the monitor, which is never held while the disk is used.
+    private volatile @Nullable KeptSnapshot newest;
+    private final List<KeptSnapshot> former = new ArrayList<>();
+
+    private SnapshotFiles(Path directory, Executor background, SnapshotStep.Listener steps) {
+        super(directory.toString(), null, new RaftOptions());
+        this.directory = directory;
+        this.background = background;
+        this.steps = steps;
     }
 
-    /** Creates the directory if it is missing, and deletes all snapshots except the newest one. */
-    static SnapshotFiles open(Path directory) throws IOException {
-        SnapshotFiles files = new SnapshotFiles(directory, new RaftOptions());
-        if (!files.prepare()) {
-            throw new IOException(directory + " cannot be written");
-        }
-        Utils.fsync(directory.resolve("..").toFile());
+    /**
+     * Creates the directory if it is missing, and deletes all snapshots except the newest one that can be used. <b>Blocks.</b>
+     *
+     * @param firstEntry the index at which the journal begins
+     * @throws CorruptDataException if the journal needs a snapshot that is damaged or missing. Then no file is changed
+     */
+    static SnapshotFiles open(Path directory, long firstEntry, Executor background, SnapshotStep.Listener steps)
+            throws IOException {
+        Optional<StoredSnapshot> usable = choose(directory, firstEntry);
+        SnapshotDraft.delete(directory.resolve(REPAIR));
+        SnapshotFiles files = new SnapshotFiles(directory, background, steps);
+        files.prepare();
+        usable.ifPresent(snapshot -> files.keep(snapshot.meta()));
         return files;
     }
 
-    private boolean prepare() {
-        return super.init(null);
+    /** A node keeps the former snapshot and its entries until it has loaded the next one. So it can go back. */
+    private static Optional<StoredSnapshot> choose(Path directory, long firstEntry) throws IOException {
+        List<Path> all = StoredSnapshot.allIn(directory);
+        List<CorruptDataException> damages = new ArrayList<>();
+        StoredSnapshot intact = null;
+        while (intact == null && damages.size() < all.size()) {
+            Path next = all.get(damages.size());
+            try {
+                intact = StoredSnapshot.check(next);
+            } catch (IOException unreadable) {
+                damages.add(KeptSnapshot.unreadable(next, unreadable));
+            } catch (CorruptDataException damaged) {
+                damages.add(damaged);
+            }
+        }
+        if ((intact == null ? 0 : intact.index()) < firstEntry - 1) {
+            throw damages.isEmpty()
+                    ? new CorruptDataException(
+                            "the snapshot of entry " + (firstEntry - 1) + " is missing in " + directory)
+                    : damages.get(0);
+        }
+        for (int i = 0; i < damages.size(); i++) {
+            log.error(
+                    "{}. This node deletes that snapshot, and continues from its journal. Check its disk",
+                    damages.get(i).getMessage());
+            SnapshotDraft.delete(all.get(i));
+        }
+        return Optional.ofNullable(intact);
     }
 
-    /** Does nothing: {@link #open(Path)} has done it. */
+    private void prepare() throws IOException {
+        try {
+            if (!super.init(null)) {
+                throw new IOException(directory + " cannot be written");
+            }
+        } catch (NumberFormatException foreign) {
+            throw new IOException(
+                    directory + " contains a file that is named like a snapshot, but is none. Move it away", foreign);
+        }
+        Utils.fsync(directory.resolve("..").toFile());
+    }
+
+    /** Does nothing: {@link #open(Path, long, Executor, SnapshotStep.Listener)} has done it. */
     @Override
     public boolean init(@Nullable Void unused) {
         return true;
     }
 
-    /** Returns the description of the newest snapshot. */
-    Optional<SnapshotMeta> newest() throws IOException {
-        try (SnapshotReader reader = open()) {
-            return Optional.ofNullable(reader).map(SnapshotReader::load);
-        }
-    }
-
-    /** Returns the state in a snapshot. It is outside the heap. */
-    static ByteBuffer read(Snapshot snapshot) throws IOException {
-        return map(Path.of(snapshot.getPath(), NodeMachine.FILE));
-    }
-
-    private static ByteBuffer map(Path file) throws IOException {
-        try (FileChannel channel = FileChannel.open(file)) {
-            return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size());
-        }
-    }
-
     @Override
-    public @Nullable SnapshotWriter create(boolean fromEmpty) {
-        // JRaft never closes a snapshot that it has received, and its files would stay.
-        Utils.closeQuietly(received.getAndSet(null));
-        SnapshotWriter plain = super.create(fromEmpty);
-        return plain == null ? null : new Writer(plain.getPath());
+    public void setServerAddr(Endpoint own) {
+        super.setServerAddr(own);
+        address = own;
     }
 
-    /** Makes each file durable before it becomes a part of the snapshot. */
-    private final class Writer extends LocalSnapshotWriter {
-        Writer(String path) {
-            super(path, SnapshotFiles.this, options);
-        }
+    // ------------------------------------------------------------------------------------------ reading
 
-        @Override
-        public boolean addFile(String name, @Nullable Message sent) {
-            Path file = Path.of(getPath(), name);
-            try {
-                Utils.fsync(file.toFile());
-                String checksum = checksum(file);
-                if (sent instanceof LocalFileMeta meta
-                        && meta.hasChecksum()
-                        && !meta.getChecksum().equals(checksum)) {
-                    throw new IOException("the checksum is wrong");
-                }
-                return super.addFile(
-                        name, LocalFileMeta.newBuilder().setChecksum(checksum).build());
-            } catch (IOException failed) {
-                log.warn("{} cannot be stored: {}", file, failed.getMessage());
-                return false;
-            }
+    /** Returns the description of the newest snapshot. */
+    Optional<SnapshotMeta> newest() {
+        return Optional.ofNullable(newest).map(KeptSnapshot::meta);
+    }
+
+    /** Opens the newest snapshot; null if there is none. Never blocks. */
+    @Override
+    public synchronized @Nullable OpenSnapshot open() {
+        KeptSnapshot current = newest;
+        if (current == null) {
+            return null;
+        }
+        current.retain();
+        return new OpenSnapshot(current, address, background, steps);
+    }
+
+    /** Returns the snapshot that was just received. JRaft never closes it, and stores no other until it is loaded. */
+    @Nullable
+    SnapshotReader openForLoading() {
+        try (OpenSnapshot received = open()) {
+            return received;
         }
     }
 
-    private static String checksum(Path file) throws IOException {
-        try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(file), new CRC32C())) {
-            in.transferTo(OutputStream.nullOutputStream());
-            return Long.toHexString(in.getChecksum().getValue());
-        }
+    /**
+     * Checks a snapshot, and returns its state, which is outside the heap. <b>Blocks.</b>
+     *
+     * @throws CorruptDataException if it is damaged
+     */
+    static ByteBuffer read(SnapshotReader snapshot) throws IOException {
+        return ((OpenSnapshot) snapshot).kept().check().state();
+    }
+
+    /** Returns whether a check has found the newest snapshot damaged. */
+    boolean isDamaged() {
+        KeptSnapshot current = newest;
+        return current != null && current.isDamaged();
+    }
+
+    /** Returns whether that was longer ago than this. */
+    boolean isDamagedFor(long nanos) {
+        KeptSnapshot current = newest;
+        return current != null && current.isDamagedFor(nanos);
+    }
+
+    // ------------------------------------------------------------------------------------------ writing
+
+    /** Never fails, because JRaft would end the node. */
+    @Override
+    public SnapshotDraft create() {
+        return new SnapshotDraft(directory.resolve(DRAFT), this, steps);
     }
 
     @Override
     public @Nullable SnapshotCopier startToCopyFrom(String uri, SnapshotCopierOptions copying) {
-        if (System.nanoTime() - nextNanos < 0) {
+        SnapshotDownload download = new SnapshotDownload(this, background, downloads, failedDownload);
+        if (!downloads.isOver() || !download.init(uri, copying)) {
             return null;
         }
-        long before = getLastSnapshotIndex();
-        SnapshotCopier copier = super.startToCopyFrom(uri, copying);
-        return copier == null ? null : new Download(copier, before);
+        download.start();
+        return download;
     }
 
-    /** Reports each failure of a copier as one after which the node continues. */
-    private final class Download extends SnapshotCopier {
-        private final SnapshotCopier copier;
-        private final long indexBefore;
-
-        Download(SnapshotCopier copier, long indexBefore) {
-            this.copier = copier;
-            this.indexBefore = indexBefore;
+    /**
+     * Makes a draft the newest snapshot. The last one stays until {@link #deleteFormer}. <b>Blocks.</b>
+     *
+     * @throws CorruptDataException if the draft is damaged
+     * @throws IOException if it is not newer than the last one, or the disk fails
+     */
+    void store(SnapshotDraft draft) throws IOException {
+        steps.before(SnapshotStep.CHECK);
+        StoredSnapshot checked = StoredSnapshot.check(draft.directory());
+        if (checked.index() <= getLastSnapshotIndex()) {
+            throw new IOException("the snapshot of entry " + checked.index() + " is not newer than the last one");
         }
+        steps.before(SnapshotStep.RENAME);
+        draft.rename();
+        keep(checked.meta());
+        reach(SnapshotStep.REPORT);
+    }
 
-        @Override
-        public void join() throws InterruptedException {
-            copier.join();
-            received.set(copier.getReader());
-            // If the copier cannot complete the snapshot, it reports success, and returns the previous one.
-            if (copier.isOk() && getLastSnapshotIndex() > indexBefore) {
-                return;
+    private void keep(SnapshotMeta meta) {
+        // JRaft deletes a former snapshot when its last reader is closed.
+        SnapshotReader reader = super.open();
+        Path named = directory.resolve(Snapshot.JRAFT_SNAPSHOT_PREFIX + meta.getLastIncludedIndex());
+        replaceNewest(new KeptSnapshot(
+                named,
+                meta,
+                () -> background.execute(() -> {
+                    reach(SnapshotStep.DELETE);
+                    Utils.closeQuietly(reader);
+                })));
+    }
+
+    private synchronized void replaceNewest(KeptSnapshot next) {
+        KeptSnapshot last = newest;
+        if (last != null) {
+            former.add(last);
+        }
+        newest = next;
+    }
+
+    /** Deletes the snapshots before the newest one, as soon as nothing reads them. Returns at once. */
+    synchronized void deleteFormer() {
+        former.forEach(KeptSnapshot::release);
+        former.clear();
+    }
+
+    /** Announces a step that cannot fail. */
+    void reach(SnapshotStep step) {
+        try {
+            steps.before(step);
+        } catch (IOException ignored) {
+            log.debug("{} takes no notice of a failure", step, ignored);
+        }
+    }
+
+    /** Writes the files of a snapshot anew, with the state that it should have. <b>Blocks.</b> */
+    void repair(KeptSnapshot damaged, FileLog.Snapshot state) throws IOException {
+        SnapshotDraft draft = new SnapshotDraft(directory.resolve(REPAIR), this, steps);
+        try {
+            draft.write(damaged.meta(), state);
+            Path target = Files.createDirectories(damaged.directory());
+            for (String name : List.of(NodeMachine.FILE, StoredSnapshot.LABEL, Snapshot.JRAFT_SNAPSHOT_META_FILE)) {
+                steps.before(SnapshotStep.REPLACE);
+                Files.move(draft.directory().resolve(name), target.resolve(name), StandardCopyOption.ATOMIC_MOVE);
             }
-            setError(RaftError.EAGAIN, "the snapshot was not stored");
-            if (copier.getRaftError() != RaftError.ECANCELED) {
-                nextNanos = System.nanoTime() + RETRY_NANOS;
-                if (failure.isDue()) {
-                    log.warn("This node cannot store the snapshot of the leader ({}). Check its disk.", copier);
-                }
-            }
+            Utils.fsync(target.toFile());
+            Utils.fsync(directory.toFile());
+        } finally {
+            draft.discard();
         }
-
-        @Override
-        public @Nullable SnapshotReader getReader() {
-            return isOk() ? copier.getReader() : null;
-        }
-
-        @Override
-        public void start() {}
-
-        @Override
-        public void cancel() {
-            copier.cancel();
-        }
-
-        @Override
-        public void close() throws IOException {
-            copier.close();
-        }
+        damaged.check();
+        damaged.repaired();
     }
 }

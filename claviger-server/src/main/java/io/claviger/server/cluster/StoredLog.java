@@ -3,21 +3,12 @@ package io.claviger.server.cluster;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
-import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
-import com.alipay.sofa.jraft.option.RaftOptions;
-import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
-import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.StateCopy;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The content of a node's files, read without starting the node.
@@ -36,42 +27,13 @@ record StoredLog(StateCopy state, LogId base, List<LogEntry> entries) {
         // The entries first: a node deletes them only after it has stored the snapshot that replaces them.
         List<LogEntry> entries = JournalStorage.entriesIn(files.resolve("journal"));
         StateCopy state = new StateCopy();
-        Optional<Path> snapshot = newestSnapshot(files.resolve("snapshot"));
-        if (snapshot.isEmpty()) {
+        List<Path> snapshots = StoredSnapshot.allIn(files.resolve("snapshot"));
+        if (snapshots.isEmpty()) {
             return new StoredLog(state, new LogId(0, 0), entries);
         }
-        SnapshotMeta meta = describe(snapshot.get().resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE));
-        try (FileChannel file = FileChannel.open(snapshot.get().resolve(NodeMachine.FILE))) {
-            state.restore(meta.getLastIncludedIndex(), file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()));
-        }
-        return new StoredLog(state, new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm()), entries);
-    }
-
-    private static Optional<Path> newestSnapshot(Path snapshots) throws IOException {
-        if (!Files.exists(snapshots)) {
-            return Optional.empty();
-        }
-        String prefix = Snapshot.JRAFT_SNAPSHOT_PREFIX;
-        try (Stream<Path> all = Files.list(snapshots)) {
-            return all.map(path -> String.valueOf(path.getFileName()))
-                    .filter(name -> name.matches(prefix + "\\d{1,18}"))
-                    .max(Comparator.comparingLong(name -> Long.parseLong(name.substring(prefix.length()))))
-                    .map(snapshots::resolve);
-        }
-    }
-
-    private static SnapshotMeta describe(Path file) throws IOException {
-        LocalSnapshotMetaTable table = new LocalSnapshotMetaTable(new RaftOptions());
-        try {
-            if (Files.exists(file) && table.loadFromFile(file.toString()) && table.hasMeta()) {
-                return table.getMeta();
-            }
-        } catch (IOException | RuntimeException unreadable) {
-            if (Files.exists(file)) {
-                throw new CorruptDataException(file + " cannot be read: " + unreadable.getMessage());
-            }
-        }
-        throw new NoSuchFileException(file.toString());
+        StoredSnapshot newest = StoredSnapshot.check(snapshots.get(0));
+        state.restore(newest.index(), newest.state());
+        return new StoredLog(state, new LogId(newest.index(), newest.meta().getLastIncludedTerm()), entries);
     }
 
     /** Applies the entries to the state. Returns the id of the last one. Must be called only once. */

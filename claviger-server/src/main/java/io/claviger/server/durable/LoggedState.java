@@ -3,6 +3,7 @@ package io.claviger.server.durable;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.log.ReplicatedLog;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,23 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
             former.resign();
             leading = null;
         }
+    }
+
+    /**
+     * Returns a snapshot of the state after the entries so far. <b>Blocks</b>, and no command is applied meanwhile.
+     *
+     * @throws RuntimeException if the state is empty or inconsistent
+     */
+    public synchronized byte[] snapshot() {
+        ReplicatedSequencer sequencer = leading;
+        return sequencer == null
+                ? checkedSnapshot(Objects.requireNonNull(machine(), "the state is empty"))
+                : sequencer.inspect(LoggedState::checkedSnapshot);
+    }
+
+    private static byte[] checkedSnapshot(LockMachine machine) {
+        machine.checkInvariants();
+        return machine.snapshot();
     }
 
     @Override

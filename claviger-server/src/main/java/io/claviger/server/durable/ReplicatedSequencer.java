@@ -139,6 +139,11 @@ public final class ReplicatedSequencer implements Sequencer {
         run(() -> durable(entry));
     }
 
+    /** Reads the state after all confirmed entries, on the event loop. <b>Blocks</b> until this is done. */
+    <T> T inspect(Function<LockMachine, T> reading) {
+        return CompletableFuture.supplyAsync(() -> reading.apply(machine), loop).join();
+    }
+
     void diskFull(boolean full) {
         run(() -> diskFull = full);
     }

@@ -9,12 +9,18 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.WritableByteChannel;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
+import java.util.HexFormat;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Rebuilds the state of the engine from the log, for a server that starts, or for a snapshot. */
 public class StateCopy implements FileLog.Copy {
+    /** Only digests of the same version are comparable. It must change with the bytes of {@link LockMachine#snapshot}. */
+    public static final String DIGEST_VERSION = "sha256-" + LockMachine.LEVEL;
+
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final long hashSeed = new SecureRandom().nextLong();
@@ -96,6 +102,24 @@ public class StateCopy implements FileLog.Copy {
         LockMachine complete = Objects.requireNonNull(machine(), "the state is empty");
         complete.checkInvariants();
         writeSnapshot(complete, out, progress);
+    }
+
+    /**
+     * Returns a digest of the whole state: counters, sessions with their replies, grants, waiters and records. It depends on
+     * the applied entries alone, and not on the snapshots or the hash seed.
+     */
+    public String digest() {
+        MessageDigest digest;
+        try {
+            digest = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException everyJavaHasIt) {
+            throw new IllegalStateException(everyJavaHasIt);
+        }
+        Objects.requireNonNull(machine(), "the state is empty").writeSnapshot(part -> {
+            progress.run();
+            digest.update(part);
+        });
+        return HexFormat.of().formatHex(digest.digest());
     }
 
     /** Writes the snapshot of an engine. */

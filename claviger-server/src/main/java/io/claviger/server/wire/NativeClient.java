@@ -94,8 +94,13 @@ final class NativeClient {
     }
 
     private Response.Nodes recorded(Request.ManageNodes request, Response.Nodes answer) {
-        if (caller.isNamed() && isChange(request) && answer.problem().isEmpty()) {
-            String change = request.address().equals(Request.ManageNodes.REMOVE) ? "removed" : "added";
+        if (!caller.isNamed() || !isChange(request) || !answer.problem().isEmpty()) {
+            return answer;
+        }
+        if (request.isCancel()) {
+            act().log("A change of the members was cancelled");
+        } else {
+            String change = request.isRemoval() ? "removed" : "added";
             act().log("The node {} was {}", LogText.of(request.node()), change);
             sessions.status().history().membersChanged(request.node(), change + " by " + administrator);
         }

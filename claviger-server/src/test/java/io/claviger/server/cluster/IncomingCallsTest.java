@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Test;
 class IncomingCallsTest {
     private final List<RpcRequestClosure> unwritten = new ArrayList<>();
     private final List<Runnable> threads = new ArrayList<>();
+    private final List<Runnable> waitingForTheVote = new ArrayList<>();
+    private boolean isVoting;
     private final List<Message> answers = new ArrayList<>();
     private final RaftServerService node = (RaftServerService) Proxy.newProxyInstance(
             getClass().getClassLoader(), new Class<?>[] {RaftServerService.class}, (proxy, method, arguments) -> {
@@ -26,10 +28,35 @@ class IncomingCallsTest {
                 return null;
             });
     private final IncomingCalls calls = new IncomingCalls(
-            () -> node, new Contacts(() -> 0), new ElectionTimeout(() -> 0), () -> DiskState.HANGING, threads::add);
+            () -> node,
+            new Contacts(() -> 0),
+            new ElectionTimeout(() -> 0),
+            () -> DiskState.HANGING,
+            this::inOrder,
+            threads::add);
 
     IncomingCallsTest() {
         RaftProcess.prepare();
+    }
+
+    private void inOrder(Runnable task) {
+        if (isVoting) {
+            waitingForTheVote.add(task);
+        } else {
+            task.run();
+        }
+    }
+
+    @Test
+    void theEventLoopNeverCallsJRaft_andALimitedNumberOfHeartbeatsWaitsForAVote() {
+        isVoting = true;
+        for (int i = 0; i <= IncomingCalls.MAX_ORDERED_CALLS; i++) {
+            receive(entries(0));
+        }
+        assertThat(unwritten).isEmpty();
+        assertThat(answers).hasSize(1);
+        waitingForTheVote.forEach(Runnable::run);
+        assertThat(unwritten).hasSize(IncomingCalls.MAX_ORDERED_CALLS);
     }
 
     private void receive(Message request) {

@@ -144,6 +144,14 @@ class MovesTest {
     }
 
     @Test
+    void theAddressOfAnUnknownMemberIsKept_becauseItMayLeadAndSendASnapshot() {
+        Node a = start("a", JOINED);
+        start("d", "a=a1,b=b1,c=c1,d=d2").announce(1);
+        assertThat(a.moved).containsEntry("d-1", new Member("d-1", new ServerAddress("d2", 7660)));
+        assertThat(a.hosts()).containsExactly("a1", "b1", "c1");
+    }
+
+    @Test
     void twoNamesOfOneAddressAreNoTwins() throws IOException {
         Node a = start("a", JOINED);
         Node b = start("b", "a=a1,b=alias,c=c1");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.NextStep.Other;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -32,13 +33,37 @@ class NextStepTest {
             false | WITHOUT_LEADER    | WITHOUT_LEADER    | run: claviger cluster replace a
             false | WITHOUT_LEADER    | EMPTY             | only a minority has the data of the cluster: node b.
             false | WITHOUT_LEADER    | HAS_OWN_DATA      | the former cluster is still on node b.
+            false | WITH_LEADER       | SILENT            | claviger cluster replace a. If it is a further node, run: claviger cluster add a=lock1:7660
+            false | WITHOUT_LEADER    | SILENT            | node c does not answer. Start the missing nodes
             true  | EMPTY             | WITHOUT_LEADER    | the former cluster is still on node c.
             true  | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | stop node b and node c
             """)
     void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, NodeState b, NodeState c, String expected) {
-        String message = NextStep.ofNewNode("a", hasData, others(b, c));
+        String message = NextStep.ofNewNode("a", new ServerAddress("lock1", 7660), hasData, others(b, c));
         assertThat(message).contains(expected);
         assertThat(message.contains("cluster replace")).isEqualTo(expected.contains("cluster replace"));
+    }
+
+    @Test
+    void anUnfinishedChangeIsNamedIfItsFormerMembersAreNoMajority() {
+        assertThat(NextStep.ofUnfinishedChange(others(NodeState.SILENT, NodeState.SILENT), true)
+                        .orElseThrow())
+                .contains("is unfinished", "2 of the 3 former members", "node b does not answer");
+        assertThat(NextStep.ofUnfinishedChange(others(NodeState.WITHOUT_LEADER, NodeState.SILENT), true))
+                .isEmpty();
+        assertThat(NextStep.ofUnfinishedChange(List.of(), false)).isEmpty();
+    }
+
+    @Test
+    void aMissedChangeShowsInALongerLogWithOtherMembers() {
+        KnownMembers own = new KnownMembers("group", "c", 10, List.of("a-1", "b-1", "c-1"));
+        KnownMembers later = KnownMembers.decode(
+                        new KnownMembers("group", "d", 14, List.of("a-1", "c-1", "d-1")).encode())
+                .orElseThrow();
+        assertThat(later.isNewerThan(own)).isTrue();
+        assertThat(own.isNewerThan(later)).isFalse();
+        assertThat(NextStep.ofMissedChange(later.node(), later.names())).contains("now a, c, d.", "log of node d");
+        assertThat(KnownMembers.decode("a node of another version asks")).isEmpty();
     }
 
     private static List<Other> others(NodeState b, NodeState c) {

@@ -8,6 +8,7 @@ import io.claviger.server.cluster.NodeStates.Seen;
 import io.claviger.wire.Response;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class NodeStatesTest {
@@ -33,7 +34,7 @@ class NodeStatesTest {
     @Test
     void theFullDiskOfAFollowerIsShown() {
         assertThat(of(member("a", "a-1"), node("b", "group", "a-1", true), silent("c"))
-                        .states())
+                        .states(Set.of()))
                 .extracting(Response.Node::state)
                 .containsExactly("leads", "follows, disk full", "does not answer");
     }
@@ -54,18 +55,21 @@ class NodeStatesTest {
     void replaceIsAdvisedOnlyIfThatCanWork() {
         Seen empty = node("c", "", "", false);
         assertThat(of(member("a", "a-1"), member("b", "a-1"), empty)
-                        .states()
+                        .states(Set.of())
                         .get(2)
                         .state())
                 .endsWith("cluster replace c");
-        assertThat(of(member("a", ""), silent("b"), empty).states().get(2).state())
+        assertThat(of(member("a", ""), silent("b"), empty)
+                        .states(Set.of())
+                        .get(2)
+                        .state())
                 .contains("recovery.md")
                 .doesNotContain("replace");
 
         NodeReport report = new NodeReport(new Card("c", "c-2", "a,b,c", "", true, ""), "", new Vitals(1, 2, false));
         Seen restored = new Seen("c", new ServerAddress("c", 1), "c-1", Optional.of(report));
         NodeStates states = of(restored, member("a", "a-1"), member("b", "a-1"));
-        assertThat(states.states().get(0).state()).startsWith("has data for a new cluster");
+        assertThat(states.states(Set.of()).get(0).state()).startsWith("has data for a new cluster");
         assertThat(states.outage()).contains("has data for a new cluster").doesNotContain("replace");
     }
 

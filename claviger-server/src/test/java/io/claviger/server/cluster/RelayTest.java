@@ -89,6 +89,17 @@ class RelayTest {
         }
     }
 
+    @Test
+    void aFormerLeaderDoesNotPassOnTheConnectionOfAnotherRelay() throws Exception {
+        relay.leadTo(target(leader));
+        try (Socket otherRelay = connect();
+                Socket passedOn = accept(leader)) {
+            otherRelay.getOutputStream().write(RelayedClients.header("the former leader's key", LOOPBACK));
+            assertThat(passedOn.getInputStream().read()).isEqualTo(-1);
+            assertThat(otherRelay.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
     }

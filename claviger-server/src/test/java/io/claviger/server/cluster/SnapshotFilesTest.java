@@ -2,6 +2,7 @@ package io.claviger.server.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
@@ -11,16 +12,19 @@ import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.SnapshotCopierOptions;
 import com.alipay.sofa.jraft.rpc.RaftClientService;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.alipay.sofa.jraft.storage.FileService;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
-import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
+import io.claviger.engine.CorruptDataException;
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -36,21 +40,25 @@ class SnapshotFilesTest {
     }
 
     private SnapshotFiles withSnapshot(String name, long index) throws IOException {
-        SnapshotFiles files = SnapshotFiles.open(folder.resolve(name));
+        SnapshotFiles files = open(name, 1);
         files.setServerAddr(new Endpoint(name, 1));
         store(files, index, name);
         return files;
     }
 
+    private SnapshotFiles open(String name, long firstEntry) throws IOException {
+        return SnapshotFiles.open(folder.resolve(name), firstEntry, Runnable::run, SnapshotStep.Listener.NONE);
+    }
+
     private static void store(SnapshotFiles files, long index, String content) throws IOException {
-        try (SnapshotWriter writer = files.create()) {
-            Files.writeString(Path.of(writer.getPath(), NodeMachine.FILE), content);
-            assertThat(writer.addFile(NodeMachine.FILE)).isTrue();
-            writer.saveMeta(SnapshotMeta.newBuilder()
-                    .setLastIncludedIndex(index)
-                    .setLastIncludedTerm(1)
-                    .build());
-        }
+        SnapshotMeta meta = SnapshotMeta.newBuilder()
+                .setLastIncludedIndex(index)
+                .setLastIncludedTerm(1)
+                .addPeers("a-1@host:1")
+                .build();
+        SnapshotDraft draft = files.create();
+        draft.write(meta, out -> out.write(content.getBytes(UTF_8)));
+        files.store(draft);
     }
 
     @SuppressWarnings("unchecked") // The signature of getFile.
@@ -63,8 +71,10 @@ class SnapshotFilesTest {
                         return true;
                     }
                     var done = (RpcResponseClosure<Message>) arguments[3];
-                    done.setResponse(FileService.getInstance().handleGetFile((GetFileRequest) arguments[1], null));
-                    done.run(Status.OK());
+                    Message answer = FileService.getInstance().handleGetFile((GetFileRequest) arguments[1], null);
+                    done.setResponse(answer);
+                    boolean isError = ((GetFileResponse) answer).hasErrorResponse();
+                    done.run(isError ? new Status(RaftError.ECANCELED, "no second attempt") : Status.OK());
                     return null;
                 });
         SnapshotCopierOptions options = new SnapshotCopierOptions();
@@ -76,7 +86,7 @@ class SnapshotFilesTest {
     }
 
     private static SnapshotCopier copy(SnapshotFiles from, SnapshotFiles to) throws Exception {
-        try (SnapshotReader sent = from.open()) {
+        try (SnapshotReader sent = Objects.requireNonNull(from.open())) {
             SnapshotCopier copier = Objects.requireNonNull(to.startToCopyFrom(sent.generateURIForCopy(), copying()));
             copier.join();
             return copier;
@@ -84,7 +94,7 @@ class SnapshotFilesTest {
     }
 
     private static String newest(SnapshotFiles files) throws IOException {
-        try (SnapshotReader reader = files.open()) {
+        try (SnapshotReader reader = Objects.requireNonNull(files.open())) {
             return UTF_8.decode(SnapshotFiles.read(reader)).toString();
         }
     }
@@ -95,7 +105,23 @@ class SnapshotFilesTest {
         assertThat(copy(withSnapshot("leader", 7), follower).isOk()).isTrue();
         assertThat(newest(follower)).isEqualTo("leader");
         store(follower, 9, "next");
+        follower.deleteFormer();
         assertThat(folder.resolve("follower").toFile().list()).containsExactly("snapshot_9");
+    }
+
+    @Test
+    void S12_aSnapshotThatHasReplacedTheLastOneIsLoaded_thoughANewLeaderCancelsTheDownload() throws Exception {
+        SnapshotFiles follower = withSnapshot("follower", 3);
+        try (SnapshotReader sent =
+                Objects.requireNonNull(withSnapshot("leader", 7).open())) {
+            SnapshotCopier copier =
+                    Objects.requireNonNull(follower.startToCopyFrom(sent.generateURIForCopy(), copying()));
+            copier.join();
+            copier.cancel();
+            copier.join();
+            assertThat(copier.isOk()).isTrue();
+            assertThat(copier.getReader().load().getLastIncludedIndex()).isEqualTo(7);
+        }
     }
 
     @Test
@@ -110,8 +136,62 @@ class SnapshotFilesTest {
     }
 
     @Test
+    void S12_anOlderSnapshotDoesNotReplaceTheLastOne() throws Exception {
+        SnapshotFiles follower = withSnapshot("follower", 9);
+        assertThat(copy(withSnapshot("leader", 7), follower).isOk()).isFalse();
+        assertThatThrownBy(() -> store(follower, 8, "own")).hasMessageContaining("is not newer");
+        assertThat(newest(follower)).isEqualTo("follower");
+    }
+
+    @Test
+    void S12_noChangedBitOfAnyFileGivesAnotherSnapshot() throws Exception {
+        SnapshotMeta meta = withSnapshot("node", 3).newest().orElseThrow();
+        Path snapshot = folder.resolve("node/snapshot_3");
+        for (File file : snapshot.toFile().listFiles()) {
+            byte[] content = Files.readAllBytes(file.toPath());
+            for (int at = 0; at < content.length; at++) {
+                byte[] changed = content.clone();
+                changed[at] ^= (byte) (1 << (at % 8));
+                Files.write(file.toPath(), changed);
+                try {
+                    StoredSnapshot found = StoredSnapshot.check(snapshot);
+                    assertThat(file).hasName("__raft_snapshot_meta");
+                    assertThat(found.meta()).isEqualTo(meta);
+                } catch (CorruptDataException | NoSuchFileException noticed) {
+                    assertThat(noticed).hasMessageContaining("snapshot_3");
+                }
+            }
+            Files.write(file.toPath(), content);
+        }
+    }
+
+    @Test
+    void S12_aSnapshotUnderAnotherIndexDoesNotOpen() throws Exception {
+        withSnapshot("node", 9);
+        Files.move(folder.resolve("node/snapshot_9"), folder.resolve("node/snapshot_4"));
+        assertThatThrownBy(() -> open("node", 5)).hasMessageContaining("contains the snapshot of entry 9");
+    }
+
+    @Test
+    void S12_aNodeGoesBackToTheFormerSnapshot_onlyIfItsJournalContinuesThatOne() throws Exception {
+        store(withSnapshot("node", 3), 9, "next");
+        Files.writeString(folder.resolve("node/snapshot_9/state"), "nest");
+        assertThatThrownBy(() -> open("node", 5)).hasMessageContaining("snapshot_9/state is damaged");
+        assertThat(newest(open("node", 4))).isEqualTo("node");
+        assertThatThrownBy(() -> open("node", 5)).hasMessageContaining("entry 4 is missing");
+    }
+
+    @Test
+    void S12_aSnapshotWithALabelOfFormat1Opens() throws Exception {
+        StoredSnapshot stored = StoredSnapshot.check(Path.of("src/test/resources/directories/label-1/snapshot_7"));
+        assertThat(stored.description().listFiles()).contains(StoredSnapshot.LABEL);
+        assertThat(stored.index()).isEqualTo(7);
+    }
+
+    @Test
     void S12_aFileThatCannotBeSyncedIsNoPartOfASnapshot() throws Exception {
-        SnapshotWriter writer = withSnapshot("node", 3).create();
+        SnapshotDraft writer = withSnapshot("node", 3).create();
+        assertThat(writer.prepare()).isTrue();
         // This device can be read and written, but has no fsync.
         Path link = Files.createSymbolicLink(Path.of(writer.getPath(), NodeMachine.FILE), Path.of("/dev/null"));
         assertThat(writer.addFile(NodeMachine.FILE)).isFalse();

@@ -3,6 +3,7 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
+import io.claviger.engine.Event;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.log.FaultyDisk;
@@ -34,6 +35,7 @@ final class TestNode implements RaftLog.Elections {
     final FaultyDisk disk = new FaultyDisk();
     final AtomicInteger leaderships = new AtomicInteger();
     final List<Throwable> failures = new CopyOnWriteArrayList<>();
+    volatile SnapshotStep.Listener steps = SnapshotStep.Listener.NONE;
 
     private final DefaultEventExecutor loop = new DefaultEventExecutor();
     private final ExecutorService turns = Executors.newSingleThreadExecutor();
@@ -50,7 +52,8 @@ final class TestNode implements RaftLog.Elections {
 
     RaftLog open() throws IOException {
         state = new LoggedState(failures::add);
-        RaftLog opened = new RaftLog(directory, disk::open, member, null, question -> "", state, this);
+        RaftLog opened = new RaftLog(
+                directory, disk::open, step -> steps.before(step), member, null, question -> "", state, this);
         log = opened;
         return opened;
     }
@@ -97,6 +100,23 @@ final class TestNode implements RaftLog.Elections {
                         .completeOnTimeout(false, 10, TimeUnit.SECONDS)
                         .exceptionally(deposed -> false)
                         .join();
+    }
+
+    /** Returns whether this node leads, and accepts a command within a second. */
+    boolean confirms(Command command) {
+        Sequencer current = sequencer;
+        return current != null
+                && current.submit(command)
+                        .thenApply(reply -> !(reply instanceof Event.Rejected))
+                        .toCompletableFuture()
+                        .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                        .exceptionally(deposed -> false)
+                        .join();
+    }
+
+    /** Returns the state in memory; no bytes if there is none yet. */
+    byte[] state() {
+        return state.isEmpty() ? new byte[0] : state.snapshot();
     }
 
     /** Ends the log, without a transfer of the leadership. */

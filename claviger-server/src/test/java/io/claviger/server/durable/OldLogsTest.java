@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -70,7 +71,7 @@ class OldLogsTest {
         for (int i = 0; i < ENTRIES; i++) {
             List<byte[]> commands = new ArrayList<>();
             for (int j = random.nextInt(4); j >= 0; j--) {
-                commands.add(CommandCodec.encode(command(random)));
+                commands.add(CommandCodec.encode(command(random, Origin::unnumbered)));
             }
             entries.add(LogEntry.stamped(LogEntry.of(commands), i * SECOND / 4));
         }
@@ -82,9 +83,9 @@ class OldLogsTest {
     /**
      * Returns a random command. There are few sessions, names and keys, so that many commands concern the same lock.
      */
-    private static Command command(Random random) {
+    static Command command(Random random, LongFunction<Origin> origins) {
         long session = 1L + random.nextInt(4);
-        Origin origin = Origin.unnumbered(session);
+        Origin origin = origins.apply(session);
         OwnerKey key = new OwnerKey(7, random.nextInt(12));
         OwnerKey ticket = new OwnerKey(8, random.nextInt(3));
         String name = "name" + random.nextInt(3);

@@ -16,6 +16,7 @@ import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
+import io.claviger.server.ClockedServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.TestConnection;
 import io.claviger.server.TestWait;
@@ -233,12 +234,21 @@ class LdlmWireE2eTest {
 
     @Test
     void S6_aLockThatIsRenewedInTimeOutlivesItsTimeout() throws Exception {
-        String key = client.tryLock(tryRequest("a").setLockTimeoutSeconds(1)).getKey();
-        for (int i = 0; i < 15; i++) {
-            Thread.sleep(100);
-            assertLocked(client.renew("a", key, 1), "a");
+        ClockedServer engine =
+                new ClockedServer(ServerConfig.builder().textPort(0).grpcPort(0).build());
+        try (GrpcServer clocked = new GrpcServer(engine.server())) {
+            LdlmClient holder = new LdlmClient(clocked.channel());
+            LdlmClient rival = new LdlmClient(clocked.channel());
+            String key =
+                    holder.tryLock(tryRequest("a").setLockTimeoutSeconds(1)).getKey();
+            for (int i = 0; i < 5; i++) {
+                engine.advance(Duration.ofMillis(900));
+                assertLocked(holder.renew("a", key, 1), "a");
+            }
+            assertNotLocked(rival.tryLock("a"), "a");
+            engine.advance(Duration.ofMillis(1_100));
+            assertLocked(rival.tryLock("a"), "a");
         }
-        assertNotLocked(other.tryLock("a"), "a");
     }
 
     @Test

@@ -10,6 +10,8 @@ import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.TestWait;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places;
+import io.claviger.spi.TimeSource;
+import io.claviger.test.VirtualTime;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -26,10 +28,14 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Promise;
+import org.eclipse.jetty.util.thread.ScheduledExecutorScheduler;
+import org.eclipse.jetty.util.thread.Scheduler;
 import org.junit.jupiter.api.Test;
 
 /** Tests the HTTP front as a part of the server: its threads, its connections, and how it closes. */
 class HttpFrontE2eTest {
+    private static final Duration ARRIVAL = Duration.ofHours(1);
+
     private static ServerConfig.Builder httpOnly(int port) {
         return ServerConfig.builder()
                 .textPort(ServerConfig.OFF)
@@ -61,7 +67,7 @@ class HttpFrontE2eTest {
     }
 
     @Test
-    void aServerIsClosedInShortTimeWithConnectionsThatAreIdle() throws Exception {
+    void aServerClosesWithoutWaitingForIdleConnections() throws Exception {
         ClavigerServer server = ClavigerServer.start(httpOnly(0).build());
         List<RawHttp> idle = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
@@ -70,7 +76,9 @@ class HttpFrontE2eTest {
         }
         long begin = System.nanoTime();
         server.close();
-        assertThat(System.nanoTime() - begin).isLessThan(TimeUnit.SECONDS.toNanos(5));
+        assertThat(Duration.ofNanos(System.nanoTime() - begin))
+                .as("the connections have not reached their idle timeout")
+                .isLessThan(HttpLimits.IDLE.dividedBy(2));
         assertThat(idle).allMatch(RawHttp::isEnd);
         TestWait.until(() -> threads() == 0);
     }
@@ -89,11 +97,23 @@ class HttpFrontE2eTest {
 
     @Test
     void onlyTheSlowAreClosed() throws Exception {
-        Server jetty = new Server();
+        VirtualTime time = new VirtualTime();
+        Scheduler timers = new ScheduledExecutorScheduler() {
+            @Override
+            public Task schedule(Runnable task, long delay, TimeUnit unit) {
+                if (unit.toNanos(delay) != ARRIVAL.toNanos()) {
+                    return super.schedule(task, delay, unit);
+                }
+                TimeSource.Timer timer = time.schedule(task, ARRIVAL.toNanos());
+                return () -> {
+                    timer.cancel();
+                    return true;
+                };
+            }
+        };
+        Server jetty = new Server(null, timers, null);
         ServerConnector listener = new ServerConnector(
-                jetty,
-                new HttpConnections(
-                        new HttpConfiguration(), new Places(100, false), new Backlog(), Duration.ofSeconds(1)));
+                jetty, new HttpConnections(new HttpConfiguration(), new Places(100, false), new Backlog(), ARRIVAL));
         listener.setHost("127.0.0.1");
         jetty.addConnector(listener);
         jetty.setHandler(new Repeater());
@@ -105,16 +125,17 @@ class HttpFrontE2eTest {
                 RawHttp served = connect(address)) {
             header.send("GET / HTTP/1.1\r\nX: ");
             body.send("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n");
+            TestWait.until(() -> time.pending() == 4, "a timer for each connection");
             for (int i = 0; i < 20; i++) {
-                assertThat(served.post("/", "", "abc").reply().body()).isEqualTo("abc");
-                Thread.sleep(100);
                 header.trySend("x");
                 body.trySend("x");
+                assertThat(served.post("/", "", "abc").reply().body()).isEqualTo("abc");
+                time.advance(ARRIVAL.dividedBy(20));
             }
             assertThat(mute.isEnd()).isTrue();
             assertThat(header.isEnd()).isTrue();
             assertThat(body.isEnd()).isTrue();
-            Thread.sleep(1_100);
+            time.advance(ARRIVAL.multipliedBy(2));
             assertThat(served.post("/", "", "abc").reply().body()).isEqualTo("abc");
         } finally {
             jetty.stop();

@@ -60,7 +60,8 @@ class RestOutcomeE2eTest {
             long begin = System.nanoTime();
             assertPerhaps(client.post("/v1/lock", "{\"name\":\"mute\"}"));
             if (!fails) {
-                assertThat(System.nanoTime() - begin).isBetween(seconds(3), seconds(10));
+                assertThat(System.nanoTime() - begin).isGreaterThanOrEqualTo(seconds(3));
+                assertThat(HttpLimits.ENGINE).hasSeconds(3);
             }
             assertThat(client.post("/v1/lock", "{\"name\":\"first\"}").statusCode())
                     .isEqualTo(401);

@@ -6,6 +6,7 @@ import io.claviger.server.LdlmConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.TestConnection;
+import io.claviger.server.TestWait;
 import io.claviger.wire.Response;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,13 +135,7 @@ final class RestServer implements AutoCloseable {
 
     /** Waits for a condition, with a time limit. */
     static void await(BooleanSupplier condition, String what) {
-        long deadline = System.nanoTime() + 20_000_000_000L;
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                throw new AssertionError("waited in vain for " + what);
-            }
-            Thread.onSpinWait();
-        }
+        TestWait.until(condition, what);
     }
 
     private static Socket connect(InetSocketAddress address) {

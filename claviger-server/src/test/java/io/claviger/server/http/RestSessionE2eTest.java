@@ -20,10 +20,18 @@ class RestSessionE2eTest {
     @Test
     void anIdleSessionEndsAndFreesItsLocks() {
         try (RestServer server = new RestServer(RestServer.idle(IDLE))) {
-            RestClient client = server.session();
-            client.lock("a");
-            assertThat(server.tryByText("a")).isEqualTo("not-granted");
+            RestClient client;
+            long asked;
+            HttpResponse<String> granted;
+            do {
+                // A pause of the machine may end a session before its first request.
+                client = server.session();
+                asked = System.nanoTime();
+                granted = client.post("/v1/lock", "{\"name\":\"a\"}");
+            } while (granted.statusCode() == 401);
+            assertThat(RestClient.json(granted).get("locked").getAsBoolean()).isTrue();
             server.awaitFree("a");
+            assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(IDLE);
             HttpResponse<String> answer = client.post("/v1/lock", "{\"name\":\"a\"}");
             assertThat(answer.statusCode()).isEqualTo(401);
             assertThat(answer.body()).contains("session cookie invalid or expired");

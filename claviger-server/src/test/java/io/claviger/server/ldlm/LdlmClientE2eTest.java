@@ -16,20 +16,24 @@ import io.claviger.ldlm.LdlmTls;
 import io.claviger.ldlm.LockDoesNotExistException;
 import io.claviger.ldlm.LockSizeMismatchException;
 import io.claviger.server.ObservedServer;
+import io.claviger.server.TestWait;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TestPki;
+import io.claviger.testkit.FaultProxy;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the client of LDLM with the server's gRPC front, over sockets. {@code LockTimeoutsTest} has the tests of lock timeouts. */
 @Timeout(60)
@@ -37,7 +41,6 @@ class LdlmClientE2eTest {
     private static final long PATIENCE_SECONDS = 20;
     private static final int THREADS = 8;
     private static final int CYCLES = 50;
-    private static final int CROSSINGS = 300;
     private static final LdlmOptions ONE_MINUTE = LdlmOptions.DEFAULT.withLockTimeout(Duration.ofMinutes(1));
     private static final LdlmOptions WAIT_A_SECOND = LdlmOptions.DEFAULT.withWaitTimeout(Duration.ofSeconds(1));
 
@@ -119,33 +122,51 @@ class LdlmClientE2eTest {
     void aWaiterThatGivesUpIsNeverGranted() throws Exception {
         LdlmLock held = a.lock("x");
         CompletableFuture<LdlmLock> waiting = b.lockAsync("x");
+        awaitWaiters(1);
         waiting.cancel(true);
-        Thread interrupted = new Thread(() -> {
-            Thread.currentThread().interrupt();
-            assertThatThrownBy(() -> b.lock("x")).isInstanceOf(InterruptedException.class);
-        });
-        interrupted.start();
-        interrupted.join();
+        awaitWaiters(0);
+
+        FutureTask<LdlmLock> blocked = new FutureTask<>(() -> b.lock("x"));
+        Thread thread = new Thread(blocked);
+        thread.start();
+        awaitWaiters(1);
+        thread.interrupt();
+        assertThatThrownBy(blocked::get).hasCauseInstanceOf(InterruptedException.class);
+        awaitWaiters(0);
+
         held.unlock();
-        assertThat(a.lockAsync("x").get(PATIENCE_SECONDS, TimeUnit.SECONDS).isLocked())
-                .isTrue();
+        assertThat(a.tryLock("x").isLocked()).isTrue();
     }
 
-    @Test
-    void aGrantThatCrossesWithAWithdrawalIsGivenBack() throws Exception {
-        for (int i = 0; i < CROSSINGS; i++) {
+    private void awaitWaiters(int count) {
+        TestWait.until(() -> server.locks().get(0).waiting() == count, count + " waiters");
+    }
+
+    /** The proxy holds back the withdrawal or the grant, so the two are certain to cross. */
+    @ParameterizedTest
+    @EnumSource
+    void aGrantThatCrossesWithAWithdrawalIsGivenBack(FaultProxy.Direction heldBack) throws Exception {
+        try (FaultProxy proxy = FaultProxy.to(server.address());
+                LdlmClient far =
+                        LdlmClient.connect("localhost:" + proxy.address().getPort())) {
             LdlmLock held = a.lock("x");
-            CompletableFuture<LdlmLock> waiting = b.lockAsync("x");
-            Thread.sleep(2);
-            CompletableFuture<Void> unlocked = a.unlockAsync("x", held.key());
-            LockSupport.parkNanos(i * 3_000L);
-            if (!waiting.cancel(true)) {
-                waiting.join().unlock();
+            CompletableFuture<LdlmLock> waiting = far.lockAsync("x");
+            awaitWaiters(1);
+            proxy.hold(heldBack);
+            if (heldBack == FaultProxy.Direction.TO_SERVER) {
+                assertThat(waiting.cancel(true)).isTrue();
             }
-            unlocked.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            LdlmLock next = a.lockAsync("x").get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            assertThat(next.isLocked()).as("round %d", i).isTrue();
-            next.unlock();
+            held.unlock();
+            assertThat(server.locks())
+                    .singleElement()
+                    .satisfies(
+                            lock -> assertThat(lock.holders()).as("the grant").hasSize(1));
+            assertThat(waiting.cancel(true))
+                    .as("the client has not got the grant")
+                    .isTrue();
+            proxy.heal();
+            server.awaitNoLocks();
+            assertThat(proxy.connections()).as("the connection has not ended").isEqualTo(1);
         }
     }
 

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -142,6 +143,7 @@ class LdlmFaultsTest {
     }
 
     @Test
+    @Tag("full") // waits for a lock timeout; LdlmRenewalTest has the same in virtual time
     void unlockDoesNotHangBehindRenewalsOfAServerThatIsGone() throws Exception {
         // Otherwise the first failed renewal would end the lock, and with it the renewals.
         try (LdlmClient own = builder().retries(0).locksOutliveConnection(true).connect()) {

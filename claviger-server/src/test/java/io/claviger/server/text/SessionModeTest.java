@@ -167,6 +167,11 @@ class SessionModeTest {
                 other.send("lock,name:a,wait:30,id:w\n");
                 assertThat(other.ask(".ping,id:p")).isEqualTo("pong,id:p");
                 wire.send("release,key:" + key + ",id:r\n");
+                // In these rounds the server has granted the lock for certain, and the client has not read the grant.
+                boolean grantIsFirst = round % 10 == 0;
+                if (grantIsFirst) {
+                    assertThat(wire.line()).isEqualTo("released,id:r");
+                }
                 other.send("cancel,id:w\n");
                 String answer = other.line();
                 if (answer.startsWith("ok,id:w,")) {
@@ -177,7 +182,9 @@ class SessionModeTest {
                     assertThat(answer).isEqualTo("cancelled,id:w");
                 }
                 assertThat(other.ask(".ping,id:q")).isEqualTo("pong,id:q");
-                assertThat(wire.line()).isEqualTo("released,id:r");
+                if (!grantIsFirst) {
+                    assertThat(wire.line()).isEqualTo("released,id:r");
+                }
             }
         }
         assertThat(server.lockCount()).isZero();

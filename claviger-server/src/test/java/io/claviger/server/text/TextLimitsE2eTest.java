@@ -3,18 +3,21 @@ package io.claviger.server.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.claviger.server.ClockedServer;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.ServerStartException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that need real time: leases, wait times, slow readers, and many clients. */
+/** Tests leases, wait times, slow readers, and many clients. {@link WaitingLinesTest} has the exact end of a wait. */
 class TextLimitsE2eTest {
     private static final int WANTED_IDLE = 10_000;
 
@@ -26,38 +29,44 @@ class TextLimitsE2eTest {
     }
 
     @Test
-    void L5_aWaitEndsOnTimeAndLeavesNothing() {
+    void L5_aWaitEndsNotBeforeItsTimeAndLeavesNothing() {
         try (Wire holder = server.holder("a");
                 Wire waiter = server.connect()) {
             long start = System.nanoTime();
             assertThat(waiter.send("lock,name:a,wait:0.3\n").rest()).isEqualTo("not-granted\n");
-            assertThat(elapsedMillis(start)).isBetween(290L, 3_000L);
+            assertThat(elapsedMillis(start)).isGreaterThanOrEqualTo(290L);
             assertThat(holder.ask("release")).isEqualTo("released");
         }
         assertThat(server.lockCount()).isZero();
     }
 
     @Test
-    void L5_sessionWaitsEndOnTime() {
+    void L5_aShortWaitOfASessionEndsBeforeAnEarlierLongOne() {
         try (Wire holder = server.holder("a");
                 Wire session = server.session()) {
-            session.send("lock,name:a,wait:1,id:1\nlock,name:a,wait:0.1,id:2\nlock,name:a,wait:60,id:3\n");
+            session.send("lock,name:a,wait:600,id:1\nlock,name:a,wait:0.1,id:2\n");
             assertThat(session.line()).isEqualTo("not-granted,id:2");
-            assertThat(session.line()).isEqualTo("not-granted,id:1");
             assertThat(holder.ask("release")).isEqualTo("released");
-            assertThat(session.line()).startsWith("ok,id:3,");
+            assertThat(session.line()).startsWith("ok,id:1,");
         }
     }
 
+    private static ClockedServer clocked() throws ServerStartException {
+        return new ClockedServer(
+                ServerConfig.builder().textPort(0).grpcPort(ServerConfig.OFF).build());
+    }
+
     @Test
-    void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() {
-        try (Wire holder = server.connect()) {
-            long start = System.nanoTime();
+    void S6_aLeaseEndsNotBeforeItsTimeAndClosesTheConnection() throws ServerStartException {
+        ClockedServer engine = clocked();
+        try (TextServer text = new TextServer(engine.server());
+                Wire holder = text.connect()) {
             assertThat(holder.ask("lock,name:a,lease:1")).isEqualTo("ok");
-            assertThat(server.isFree("a")).isFalse();
+            engine.advance(Duration.ofMillis(999));
+            assertThat(text.isFree("a")).isFalse();
+            engine.advance(Duration.ofMillis(101));
             assertThat(holder.rest()).isEmpty();
-            assertThat(elapsedMillis(start)).isBetween(1_000L, 3_600L);
-            assertThat(server.isFree("a")).isTrue();
+            assertThat(text.isFree("a")).isTrue();
         }
     }
 
@@ -71,14 +80,17 @@ class TextLimitsE2eTest {
     }
 
     @Test
-    void S6_keepaliveRenewsALease() {
-        try (Wire holder = server.connect()) {
+    void S6_keepaliveRenewsALease() throws ServerStartException {
+        ClockedServer engine = clocked();
+        try (TextServer text = new TextServer(engine.server());
+                Wire holder = text.connect()) {
             assertThat(holder.ask("lock,name:a,lease:0.6")).isEqualTo("ok");
-            long start = System.nanoTime();
-            while (elapsedMillis(start) < 1_500) {
+            for (int i = 0; i < 5; i++) {
+                engine.advance(Duration.ofMillis(500));
                 assertThat(holder.ask(".keepalive")).isEqualTo("alive");
             }
-            assertThat(server.isFree("a")).isFalse();
+            assertThat(text.isFree("a")).isFalse();
+            engine.advance(Duration.ofMillis(700));
             assertThat(holder.rest()).isEmpty();
         }
     }

@@ -3,6 +3,7 @@ package io.claviger.server.text;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.LateAnswers;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.TestWait;
 import java.net.InetSocketAddress;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -86,13 +87,7 @@ final class TextServer implements AutoCloseable {
 
     /** Waits for a condition, with a time limit. */
     static void await(BooleanSupplier condition, String what) {
-        long deadline = System.nanoTime() + 10_000_000_000L;
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadline) {
-                throw new AssertionError("waited in vain for " + what);
-            }
-            Thread.onSpinWait();
-        }
+        TestWait.until(condition, what);
     }
 
     @Override

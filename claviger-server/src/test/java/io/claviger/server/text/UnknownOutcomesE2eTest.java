@@ -12,6 +12,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,12 @@ class UnknownOutcomesE2eTest {
     private static final int THREADS = 32;
     private static final int NAMES = 8;
     private static final int FAILURES_PER_MILLE = 10;
+    private static final int ENOUGH = CLIENTS / 4;
+
+    /** On a busy machine, fewer clients get their lock within their wait. */
+    private static final int MOST_ROUNDS = 10;
+
+    private final AtomicInteger unknown = new AtomicInteger();
 
     @Test
     void S9_nothingStaysLockedWhenAllClientsHaveLeft() throws Exception {
@@ -31,16 +38,19 @@ class UnknownOutcomesE2eTest {
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);
         try {
             SplittableRandom random = new SplittableRandom(Long.getLong("claviger.seed", 1));
-            List<Callable<Integer>> clients = new ArrayList<>();
-            for (int i = 0; i < CLIENTS; i++) {
-                SplittableRandom own = random.split();
-                clients.add(() -> lockAndLeave(server, own));
-            }
             int granted = 0;
-            for (Future<Integer> client : threads.invokeAll(clients)) {
-                granted += client.get();
+            for (int round = 0; round < MOST_ROUNDS && (granted <= ENOUGH || unknown.get() == 0); round++) {
+                List<Callable<Integer>> clients = new ArrayList<>();
+                for (int i = 0; i < CLIENTS; i++) {
+                    SplittableRandom own = random.split();
+                    clients.add(() -> lockAndLeave(server, own));
+                }
+                for (Future<Integer> client : threads.invokeAll(clients)) {
+                    granted += client.get();
+                }
             }
-            assertThat(granted).as("clients that were granted a lock").isGreaterThan(CLIENTS / 4);
+            assertThat(granted).as("clients that were granted a lock").isGreaterThan(ENOUGH);
+            assertThat(unknown).as("unknown outcomes").hasPositiveValue();
             TextServer.await(() -> server.lockCount() == 0, "the last lock to be free");
         } finally {
             threads.shutdownNow();
@@ -49,7 +59,7 @@ class UnknownOutcomesE2eTest {
     }
 
     /** Requests a lock and disconnects. Returns 1 if the lock was granted. */
-    private static int lockAndLeave(TextServer server, SplittableRandom random) {
+    private int lockAndLeave(TextServer server, SplittableRandom random) {
         String name = "n" + random.nextInt(NAMES);
         String wait = random.nextBoolean() ? "" : ",wait:0.0" + random.nextInt(1, 10);
         boolean session = random.nextInt(3) == 0;
@@ -62,6 +72,9 @@ class UnknownOutcomesE2eTest {
                 wire.halfClose();
             }
             String answer = session ? wire.line() + wire.line() : wire.line();
+            if (answer.contains("outcome unknown")) {
+                unknown.incrementAndGet();
+            }
             if (!session && leave == 2 && answer.equals("ok")) {
                 wire.send("release\n").rest();
             } else if (leave == 3) {

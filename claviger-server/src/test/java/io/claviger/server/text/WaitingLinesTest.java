@@ -24,13 +24,14 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests a client in session mode that sends faster than the disk writes. */
+/** Tests a client in session mode that sends faster than the disk writes, and its waits in virtual time. */
 class WaitingLinesTest {
     private final EmbeddedChannel channel = new EmbeddedChannel() {
         @Override
@@ -84,7 +85,7 @@ class WaitingLinesTest {
             text.append(part.toString(StandardCharsets.US_ASCII));
             part.release();
         }
-        return text.toString().lines().skip(1).toList();
+        return text.toString().lines().filter(line -> !line.equals("session")).toList();
     }
 
     @Test
@@ -103,5 +104,21 @@ class WaitingLinesTest {
         send("lock,id:1,name:a\n" + ".ping,id:2\n".repeat(20_000));
         assertThat(channel.config().isAutoRead()).isFalse();
         assertThat(answers()).hasSize(20_001).endsWith("pong,id:2");
+    }
+
+    @Test
+    void L5_waitsEndOnTime() {
+        send("lock,id:0,name:a\nlock,id:1,name:a,wait:1\nlock,id:2,name:a,wait:0.3\n");
+        assertThat(answers()).singleElement().asString().startsWith("ok,id:0,");
+        assertThat(answersAfter(299)).isEmpty();
+        assertThat(answersAfter(1)).containsExactly("not-granted,id:2");
+        assertThat(answersAfter(699)).isEmpty();
+        assertThat(answersAfter(1)).containsExactly("not-granted,id:1");
+    }
+
+    private List<String> answersAfter(long millis) {
+        channel.advanceTimeBy(millis, TimeUnit.MILLISECONDS);
+        channel.runPendingTasks();
+        return answers();
     }
 }

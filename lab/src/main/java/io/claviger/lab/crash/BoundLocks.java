@@ -5,13 +5,8 @@ import io.claviger.LockClient;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmLock;
 import io.claviger.ldlm.LdlmOptions;
-import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -33,29 +28,31 @@ final class BoundLocks implements AutoCloseable {
     static final Duration KEPT = Duration.ofSeconds(20);
 
     private final String prefix;
+    private final Node node;
     private final long askedNanos = System.nanoTime();
     private final List<Closeable> connections = new CopyOnWriteArrayList<>();
     private final List<Held> locks = new CopyOnWriteArrayList<>();
 
     private record Held(String name, String rule, BooleanSupplier isReliedOn) {}
 
-    /** Prepares the locks of a round. {@link #acquire} takes them. */
-    BoundLocks(String round) {
-        prefix = PREFIX + round;
+    /** Prepares the locks of a round. {@link #acquire} takes them from the node. */
+    BoundLocks(int number, Node node) {
+        prefix = PREFIX + number;
+        this.node = node;
     }
 
-    /**
-     * Takes the locks from the server with these ports.
-     *
-     * @param isCluster whether to take locks without a lease too. The restart of a single server frees them at once
-     */
-    void acquire(int textPort, int grpcPort, boolean isCluster) throws IOException, InterruptedException {
-        lockWithText(textPort, prefix + "-text-lease", "S17", ",lease:" + KEPT.toSeconds());
-        LdlmClient ldlm = LdlmClient.builder("127.0.0.1:" + grpcPort).retries(0).connect();
+    Node node() {
+        return node;
+    }
+
+    /** Takes the locks. A single server gets none without a lease, because its restart frees them at once. */
+    void acquire(CrashServer server) throws IOException, InterruptedException {
+        lockWithText(server, prefix + "-text-lease", "S17", ",lease:" + KEPT.toSeconds());
+        LdlmClient ldlm = server.connectLdlm(node);
         connections.add(ldlm::close);
         hold(ldlm.tryLock(prefix + "-ldlm-timeout", LdlmOptions.DEFAULT.withLockTimeout(KEPT)), "S17");
-        if (isCluster) {
-            lockWithText(textPort, prefix + "-text", "S18", "");
+        if (server.setup().isCluster()) {
+            lockWithText(server, prefix + "-text", "S18", "");
             hold(ldlm.tryLock(lastName()), "S18");
         }
     }
@@ -66,16 +63,10 @@ final class BoundLocks implements AutoCloseable {
     }
 
     /** This holder never looks at its connection, like the original clients. */
-    private void lockWithText(int port, String name, String rule, String options) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        connections.add(socket);
-        socket.setSoTimeout((int) KEPT.toMillis());
-        BufferedReader answers =
-                new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-        String answer = ProtocolClients.ask(socket, answers, "lock,name:" + name + options);
-        if (!answer.equals("ok")) {
-            throw new IOException("the free lock '" + name + "' was answered with " + answer);
-        }
+    private void lockWithText(CrashServer server, String name, String rule, String options) throws IOException {
+        TextConnection connection = server.connectText(node);
+        connections.add(connection);
+        connection.lock(name, options);
         locks.add(new Held(name, rule, () -> !isOld()));
     }
 

@@ -45,7 +45,7 @@ final class CrashClient implements AutoCloseable {
 
     /** Waits until the client holds its lock: for the first time, or again after {@link #pause}. */
     void awaitHolding() throws IOException, InterruptedException {
-        if (!held.await(2 * CrashRun.LIMIT_SECONDS, TimeUnit.SECONDS)) {
+        if (!held.await(Patience.SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("L1: a client process was not granted the free lock '" + name + "'");
         }
     }

@@ -105,7 +105,7 @@ final class CrashDatabase {
     }
 
     private static long limit() {
-        return System.nanoTime() + TimeUnit.SECONDS.toNanos(CrashRun.LIMIT_SECONDS);
+        return System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
     }
 
     private static void pauseBefore(long endNanos, String failure) throws IOException, InterruptedException {

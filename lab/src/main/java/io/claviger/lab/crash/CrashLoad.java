@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -37,7 +38,12 @@ final class CrashLoad {
     private static final int PAUSE_MILLIS = 5;
 
     /** Faster retries would take the processor from a server that starts. */
-    private static final int RETRY_MILLIS = 100;
+    private static final int RETRY_MILLIS = 400;
+
+    /** The longest pause of a worker in a {@linkplain #calmDown calm} load, and its cycles without one in a rush. */
+    private static final int CALM_MILLIS = 1_000;
+
+    private static final int RUSH_CYCLES = 5;
 
     /** The history is searched after this many rounds. */
     private static final int SEARCH_EVERY = 5;
@@ -47,9 +53,10 @@ final class CrashLoad {
         void run(Random random) throws IOException, InterruptedException;
     }
 
-    private record Worker(String name, Thread thread, AtomicLong cycles) {}
+    private record Worker(String name, Thread thread, AtomicLong cycles, Semaphore rush) {}
 
     private final LockClient client;
+    private final Pulse pulse;
     private final long seed;
     private final Consumer<Grant> grantObserver;
     private final Consumer<String> violationObserver;
@@ -61,6 +68,7 @@ final class CrashLoad {
     private volatile CheckedRecords records;
     private volatile int round;
     private volatile boolean stopping;
+    private volatile boolean isCalm;
 
     /**
      * Connects to a running server or database. No worker runs yet.
@@ -72,6 +80,7 @@ final class CrashLoad {
         this.grantObserver = grantObserver;
         this.violationObserver = violationObserver;
         client = LockClient.connect(uri);
+        pulse = new Pulse(client);
         records = new CheckedRecords("", this::violation, writes);
     }
 
@@ -98,17 +107,23 @@ final class CrashLoad {
     void start(String name, Cycle cycle) {
         Random random = new Random(seed * 31 + workers.size());
         AtomicLong cycles = new AtomicLong();
-        Thread thread = new Thread(() -> repeat(name, cycle, random, cycles), name);
+        Semaphore rush = new Semaphore(0);
+        Thread thread = new Thread(() -> repeat(name, cycle, random, cycles, rush), name);
         thread.setDaemon(true);
-        workers.add(new Worker(name, thread, cycles));
+        workers.add(new Worker(name, thread, cycles, rush));
         thread.start();
     }
 
-    private void repeat(String name, Cycle cycle, Random random, AtomicLong cycles) {
+    private void repeat(String name, Cycle cycle, Random random, AtomicLong cycles, Semaphore rush) {
         while (!stopping) {
             try {
+                long began = System.nanoTime();
                 cycle.run(random);
                 cycles.incrementAndGet();
+                // After an outage, the worker continues at once: the first moments of a new leader are of interest.
+                if (isCalm && System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(CALM_MILLIS)) {
+                    var unused = rush.tryAcquire(random.nextInt(CALM_MILLIS), TimeUnit.MILLISECONDS);
+                }
             } catch (IOException | ClavigerException | LdlmException unavailable) {
                 // The server is down, or its disk is full. Contradictions are recorded where they are found.
                 pause(random, RETRY_MILLIS);
@@ -118,6 +133,23 @@ final class CrashLoad {
                 violation("the " + name + " failed with " + unexpected);
             }
             pause(random, PAUSE_MILLIS);
+        }
+    }
+
+    /** Lets the workers pause for long, except in a {@link #rush}. This leaves the processor to the nodes. */
+    void calmDown() {
+        isCalm = true;
+    }
+
+    /** Lets all workers make their next few requests at once. */
+    void rush() {
+        rush(RUSH_CYCLES);
+    }
+
+    private void rush(int cycles) {
+        for (Worker worker : workers) {
+            worker.rush().drainPermits();
+            worker.rush().release(cycles);
         }
     }
 
@@ -172,6 +204,15 @@ final class CrashLoad {
         round = number;
     }
 
+    int round() {
+        return round;
+    }
+
+    /** Returns the pulse of the {@link #client}. */
+    Pulse pulse() {
+        return pulse;
+    }
+
     /** Returns the client that the workers share. */
     LockClient client() {
         return client;
@@ -221,10 +262,14 @@ final class CrashLoad {
         return writes.get();
     }
 
+    /** Returns whether a violation is known, without a search of the history. */
+    boolean hasViolation() {
+        return !violations.isEmpty();
+    }
+
     /** Returns whether a violation is known after so many rounds. The search of the history takes time, so most rounds omit it. */
     boolean isBroken(int rounds) {
-        return !violations.isEmpty()
-                || (rounds % SEARCH_EVERY == 0 && !violations().isEmpty());
+        return hasViolation() || (rounds % SEARCH_EVERY == 0 && !violations().isEmpty());
     }
 
     /** Returns all violations so far. */
@@ -241,13 +286,14 @@ final class CrashLoad {
 
     /** Checks that every worker completes a request within the limit. */
     void checkProgress() throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(CrashRun.LIMIT_SECONDS);
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
         long[] before =
                 workers.stream().mapToLong(worker -> worker.cycles().get()).toArray();
+        rush(1);
         for (int i = 0; i < before.length; i++) {
             while (workers.get(i).cycles().get() == before[i]) {
                 if (System.nanoTime() - end > 0) {
-                    violation("L1: the " + workers.get(i).name() + " completed no request for " + CrashRun.LIMIT_SECONDS
+                    violation("L1: the " + workers.get(i).name() + " completed no request for " + Patience.SECONDS
                             + " s although the server was back");
                     break;
                 }
@@ -257,18 +303,20 @@ final class CrashLoad {
     }
 
     /** Ends the workers, checks the counter and closes the client. */
-    void stop() throws InterruptedException {
+    void stop() throws IOException, InterruptedException {
         stopping = true;
+        rush(1);
         for (Worker worker : workers) {
-            worker.thread().join(TimeUnit.SECONDS.toMillis(CrashRun.LIMIT_SECONDS));
+            worker.thread().join(TimeUnit.SECONDS.toMillis(Patience.SECONDS));
         }
-        records.checkCounter(client.keyValues());
+        Patience.PLAIN.run("the counter", () -> records.checkCounter(client.keyValues()));
+        pulse.close();
         client.close();
     }
 
-    /** Checks that the locks with certain names vanish within a limit, after all clients have closed (S9, L3). */
-    void checkNoLocksStay(RemoteAdmin admin, Predicate<String> names, long seconds) throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    /** Checks that the locks with certain names vanish after all clients have closed (S9, L3). */
+    void checkNoLocksStay(RemoteAdmin admin, Predicate<String> names) throws InterruptedException {
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Patience.SECONDS);
         List<String> left = new ArrayList<>();
         do {
             Thread.sleep(100);

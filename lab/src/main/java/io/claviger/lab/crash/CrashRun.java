@@ -1,483 +1,241 @@
 package io.claviger.lab.crash;
 
 import io.claviger.ClavigerException;
-import io.claviger.LockClient;
-import io.claviger.LockOptions;
-import io.claviger.RejectedException;
-import io.claviger.client.RemoteAdmin;
-import io.claviger.client.RemoteConfig;
-import io.claviger.kv.Value;
 import io.claviger.lab.Arguments;
-import io.claviger.lab.HolderOptions;
 import io.claviger.lab.Load;
 import io.claviger.ldlm.LdlmException;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.EnumSet;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.SplittableRandom;
 
-/** Disturbs a durable server while clients use it, and checks that it keeps the rules of {@code docs/SPEC.md}. */
+/** Disturbs a durable server or a cluster while clients use it, and checks that it keeps the rules of {@code docs/SPEC.md}. */
 public final class CrashRun {
-    /** The limit for a new grant of a free lock after a disturbance. A lease of a dead client ends within 15 s. */
-    static final long LIMIT_SECONDS = 20;
+    private static final String USAGE = "CrashRun " + Setup.USAGE
+            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [only=KIND] [checker=FILE] [release=FILE] [format1=FILE]";
 
-    /** The same for a lock that a failover keeps for its former holder (S18). */
-    private static final long KEPT_LIMIT_SECONDS = LIMIT_SECONDS + BoundLocks.KEPT.toSeconds();
+    /** The better compiler and collector cost a short-lived process more than they save. */
+    private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms64m -Xmx1g";
 
-    private static final int MAX_ATTEMPTS = 3;
+    /** The rounds with a fixed accident repeat after so many. */
+    private static final int PERIOD = 50;
 
-    private static final String USAGE = "CrashRun program=FILE folder=DIR ports=N,N"
-            + " [rounds=0] [minutes=0] (0 = no limit) [seed=N] [disk=DIR] [faketime=FILE] [network=0] (1 = its own) [release=FILE]";
+    private static final int LONG_FREEZE = 3;
+    private static final int FORMAT_UPGRADE = 5;
 
-    /** A lease of 15 s survives a pause of this length. The client renews it every 5 s, and its validity ends 0.3 s early. */
-    private static final long HARMLESS_MILLIS = 9_000;
+    /** The first round of a run has this accident too. */
+    private static final int ROLLING_UPGRADE = 30;
 
-    /** Longer than all leases and sessions. They would expire if renewals were not confirmed while the disk is full. */
-    private static final long FULL_DISK_MILLIS = 16_000;
+    /** Among the other rounds of a cluster, so many in each turn of the accidents interrupt snapshots. */
+    private static final int SNAPSHOT_ROUNDS = 8;
 
-    /** More data than the log can store on a full disk. */
-    private static final int FLOOD_WRITES = 100;
-
-    private static final int FLOOD_BYTES = 384 << 10;
-
-    /** A cluster is replaced by one of the former release in the rounds 5, 30, 55 and so on, and is then upgraded. */
-    private static final int UPGRADE_EVERY = 25;
-
-    private static final int FIRST_UPGRADE = 5;
-
-    /** The leader is frozen for over 20 s in the rounds 3, 53, 103 and so on. */
-    private static final int LONG_FREEZE_EVERY = 50;
-
-    private static final int FIRST_LONG_FREEZE = 3;
-
-    /** So many writes make the former release store a snapshot. */
-    private static final int SNAPSHOT_WRITES = 24;
-
-    private enum Accident {
-        KILL,
-        KILL_AND_WAIT,
-        KILL_ALL,
-        TERMINATE,
-        PAUSE,
-        CLIENT_DEATH,
-        FULL_DISK,
-        SLOW_DISK,
-        NEW_DISK,
-        CUT,
-        CLOCK,
-        LONG_FREEZE,
-        UPGRADE
+    /** Disturbs the server and returns a description. The server is running again afterwards, but may not be ready. */
+    private interface Accident {
+        String happen(Round round) throws IOException, InterruptedException;
     }
 
-    private final CrashServer server;
+    private final Setup setup;
     private final Rounds rounds;
-    private final Random random;
+
+    /** A kind of accidents; empty = all kinds, and the fixed rounds. */
+    private final String only;
+
+    private final Optional<Path> checker;
     private final Optional<Path> release;
-
-    /** The accidents that the seed chooses from. The others take long, and have fixed rounds. */
-    private final Set<Accident> possible = EnumSet.range(Accident.KILL, Accident.CLOCK);
-
-    /** When the present outage began, and the longest one of this round. */
-    private long outageBeganNanos;
-
-    private long outageMillis;
+    private final Optional<Path> format1;
+    private Optional<Certificates> certificates = Optional.empty();
+    private long clusters;
     private long grants;
     private long writes;
 
-    private CrashRun(CrashServer server, Optional<Path> release, Rounds rounds) {
-        this.server = server;
-        this.release = release;
-        this.rounds = rounds;
-        random = new Random(rounds.seed());
+    private CrashRun(Arguments given) {
+        setup = Setup.of(given);
+        rounds = Rounds.of(given);
+        only = given.text("only", "");
+        checker = Setup.path(given, "checker");
+        release = Setup.path(given, "release");
+        format1 = Setup.path(given, "format1");
+        given.finish();
     }
 
     /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
     public static void main(String[] words) {
-        Load.main("CrashRun", USAGE, () -> {
-            Arguments given = new Arguments(words);
-            CrashServer server = new CrashServer(
-                    Path.of(given.text("program")),
-                    Path.of(given.text("folder")),
-                    Stream.of(given.text("ports").split(",", -1))
-                            .map(Integer::valueOf)
-                            .toList(),
-                    path(given.text("disk", "")),
-                    path(given.text("faketime", "")),
-                    given.number("network", 0, 0, 1) == 1);
-            CrashRun test = new CrashRun(server, path(given.text("release", "")), Rounds.of(given));
-            given.finish();
-            return test::run;
-        });
+        Load.main("CrashRun", USAGE, () -> new CrashRun(new Arguments(words))::run);
     }
 
-    private static Optional<Path> path(String text) {
-        return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
-    }
-
-    private boolean run() throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        skip(Accident.CLOCK, server.hasMovableClock(), "libfaketime is not installed");
-        skip(Accident.SLOW_DISK, canTrace(), "strace is not installed");
-        if (server.isCluster()) {
-            possible.remove(Accident.FULL_DISK);
-            skip(Accident.CUT, server.hasNetwork(), "the firewall cannot be changed (this needs root and iptables)");
-            skip(Accident.UPGRADE, release.isPresent(), "the release d9fb36b6 cannot be built");
-        } else {
-            skip(Accident.FULL_DISK, server.hasSmallDisk(), "no small file system could be mounted (this needs root)");
-            possible.removeAll(EnumSet.of(Accident.KILL_ALL, Accident.NEW_DISK, Accident.CUT));
-        }
-        server.preferShortStarts();
-        server.start();
-        awaitGrant("start");
-        ProtocolClients clients = new ProtocolClients(server, CrashLoad.started(server.uri(), rounds.seed()));
-        CrashLoad load = clients.load();
+    private boolean run() throws IOException, InterruptedException {
+        Deck<Accident> accidents = new Deck<>(accidents(), random(0).nextLong());
+        Random thresholds = random(-1);
+        CrashServer server = new CrashServer(
+                setup,
+                () -> JAVA_OPTIONS + " -Dclaviger.cluster.snapshot-bytes="
+                        + Round.SNAPSHOT_BYTES.get(thresholds.nextInt(Round.SNAPSHOT_BYTES.size())));
+        Clients clients = begin(server, 1);
         long began = System.nanoTime();
         int done = 0;
-        while (rounds.goOn(done, began) && !load.isBroken(done)) {
-            done++;
-            try {
-                Accident accident = accident(done);
-                if (accident == Accident.UPGRADE) {
-                    finish(clients, name -> !name.startsWith(BoundLocks.PREFIX));
-                    if (!load.violations().isEmpty()) {
+        try {
+            while (rounds.goOn(done, began) && !clients.load().isBroken(done)) {
+                done++;
+                if (done > 1 && upgradedRelease(done).isPresent()) {
+                    clients.finish(name -> !name.startsWith(BoundLocks.PREFIX));
+                    if (!clients.load().violations().isEmpty()) {
                         break;
                     }
-                    clients = beginWithRelease(load, done);
-                    load = clients.load();
+                    CrashLoad finished = clients.load();
+                    clients = begin(server, done);
+                    grants += finished.grants();
+                    writes += finished.writes();
                 }
-                round(clients, accident, done);
-            } catch (IOException | ExecutionException | TimeoutException | ClavigerException | LdlmException failed) {
-                load.violation("round " + done + " ended early: " + failed);
+                play(new Round(done, server, clients.load(), random(done)), clients, accidents);
             }
+            // After a violation, the remaining locks are not checked, and the data directories stay as they are.
+            if (clients.load().violations().isEmpty()) {
+                clients.finish(name -> true);
+            }
+        } catch (IOException | ClavigerException | LdlmException failed) {
+            clients.load().violation("round " + done + " ended early: " + failed);
         }
-        // After a violation, the remaining locks are not checked, and the data directory stays as it is.
-        if (load.violations().isEmpty()) {
-            finish(clients, name -> true);
-        }
-        String options = server.isCluster() ? " --nodes " + server.names().size() : "";
+        CrashLoad load = clients.load();
+        String options =
+                (setup.isCluster() ? " --nodes " + setup.nodes() : "") + (only.isEmpty() ? "" : " --only " + only);
         return rounds.report(done, grants + load.grants(), writes + load.writes(), load.violations(), options);
     }
 
-    private Accident accident(int round) {
-        if (server.isCluster() && release.isPresent() && round % UPGRADE_EVERY == FIRST_UPGRADE) {
-            return Accident.UPGRADE;
-        }
-        if (server.isCluster() && round % LONG_FREEZE_EVERY == FIRST_LONG_FREEZE) {
-            return Accident.LONG_FREEZE;
-        }
-        List<Accident> choice = List.copyOf(possible);
-        return choice.get(random.nextInt(choice.size()));
+    /** Returns a generator of its own for each purpose, so that a repeated attempt changes no later round. */
+    private Random random(int purpose) {
+        return new Random(new SplittableRandom(rounds.seed() * 1_000_003 + purpose).nextLong());
     }
 
-    /** Replaces the cluster by a new one of the former release, with or without snapshots. Returns its clients. */
-    private ProtocolClients beginWithRelease(CrashLoad finished, int round) throws IOException, InterruptedException {
-        server.beginAgainWith(release.orElseThrow());
-        server.awaitLeader(true, 2 * LIMIT_SECONDS);
-        if (random.nextBoolean()) {
-            try (LockClient client = LockClient.connect(server.uri())) {
-                for (int i = 0; i < SNAPSHOT_WRITES; i++) {
-                    client.keyValues().put("flood", Value.bytes(new byte[FLOOD_BYTES]));
-                }
+    /** Returns the accidents that the seed chooses from, and prints what this machine cannot do. */
+    private List<Accident> accidents() throws IOException {
+        boolean hasFaultyDisks = has(setup.diskLibrary().isPresent(), "slow and failing disks: there is no cc");
+        has(checker.isPresent(), "the check for linearizability: there is no go");
+        List<Accident> all = new ArrayList<>();
+        if (includes("processes")) {
+            all.addAll(ofProcesses());
+        }
+        if (includes("disks") && hasFaultyDisks) {
+            all.addAll(List.of(DiskAccidents::slowDown, DiskAccidents::hang, DiskAccidents::fail));
+        }
+        if (includes("disks") && has(setup.hasSmallDisks(), "full disks: a small file system needs root")) {
+            all.add(DiskAccidents::fill);
+        }
+        if (includes("members") && setup.isCluster()) {
+            all.addAll(List.of(MemberAccidents::replaceDisk, MemberAccidents::exchange, MemberAccidents::move));
+        }
+        if (includes("snapshots") && setup.isCluster() && hasFaultyDisks) {
+            all.add(SnapshotAccidents::damage);
+            all.addAll(Collections.nCopies(
+                    SNAPSHOT_ROUNDS, new SnapshotAccidents(random(-2).nextLong())::interrupt));
+        }
+        if (only.isEmpty() && setup.isCluster()) {
+            has(release.isPresent(), "the upgrade from cdc70433: that release cannot be built");
+            has(format1.isPresent(), "the upgrade from d9fb36b6: that release cannot be built");
+        }
+        if (all.isEmpty()) {
+            throw new IOException("no accident of the kind '" + only + "' is possible");
+        }
+        return all;
+    }
+
+    private boolean includes(String kind) {
+        return only.isEmpty() || only.equals(kind);
+    }
+
+    private List<Accident> ofProcesses() {
+        List<Accident> all = new ArrayList<>(List.of(
+                ProcessAccidents::kill,
+                ProcessAccidents::killAndWait,
+                ProcessAccidents::terminate,
+                ProcessAccidents::pause,
+                ProcessAccidents::loseClients));
+        if (has(setup.timeLibrary().isPresent(), "jumps of the clock: libfaketime is not installed")) {
+            all.add(ProcessAccidents::moveClock);
+        }
+        if (setup.isCluster()) {
+            all.add(ProcessAccidents::killAll);
+            if (has(setup.hasOwnNetwork(), "cuts of the network: this needs root and iptables")) {
+                all.add(ProcessAccidents::cutNetwork);
             }
         }
-        ProtocolClients clients = new ProtocolClients(server, CrashLoad.started(server.uri(), rounds.seed() + round));
-        grants += finished.grants();
-        writes += finished.writes();
-        // The load must have written something, and the nodes look for a due snapshot once a second.
-        Thread.sleep(1_500);
-        return clients;
+        return all;
     }
 
-    private static boolean canTrace() throws InterruptedException {
-        try {
-            return new ProcessBuilder("strace", "-V")
-                            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                            .start()
-                            .waitFor()
-                    == 0;
-        } catch (IOException missing) {
-            return false;
-        }
-    }
-
-    private void skip(Accident accident, boolean isPossible, String reason) {
+    private static boolean has(boolean isPossible, String skipped) {
         if (!isPossible) {
-            possible.remove(accident);
-            System.out.println("skip: the accident " + accident + ": " + reason);
+            System.out.println("skip: " + skipped);
         }
+        return isPossible;
     }
 
-    // ------------------------------------------------------------------------------------------ a round
+    /** Returns the launcher of the release that a round upgrades. */
+    private Optional<Path> upgradedRelease(int round) {
+        if (round == 1 || round % PERIOD == ROLLING_UPGRADE) {
+            return release;
+        }
+        return round % PERIOD == FORMAT_UPGRADE ? format1 : Optional.empty();
+    }
 
-    private void round(ProtocolClients clients, Accident accident, int number)
-            throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        CrashLoad load = clients.load();
-        clients.begin(number);
-        // The former release does not keep such locks over a failover.
-        Optional<BoundLocks> bound =
-                accident == Accident.UPGRADE ? Optional.empty() : Optional.of(acquireAtLeader(number));
-        bound.ifPresent(clients::contendFor);
-        try (LockClient client = LockClient.connect(server.uri())) {
-            KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
-            KeptLock awaited = new KeptLock(load, client, "awaited-" + number, CrashLoad.LEASE);
-            try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
-                awaited.addWaiter(admin);
-                awaited.addWaiter(admin);
+    /** Starts a new server or cluster for a round, and its clients. Every second one has TLS. */
+    private Clients begin(CrashServer server, int round) throws IOException, InterruptedException {
+        boolean hasTls = (rounds.seed() + clusters++) % 2 == 1;
+        if (hasTls && certificates.isEmpty()) {
+            certificates = Optional.of(new Certificates(setup));
+        }
+        System.out.println("a new " + (setup.isCluster() ? "cluster" : "server") + (hasTls ? " with TLS" : ""));
+        server.beginAgain(upgradedRelease(round).orElse(setup.program()), certificates.filter(files -> hasTls));
+        server.awaitAll();
+        return new Clients(server, rounds.seed() + round, checker);
+    }
+
+    private void play(Round round, Clients clients, Deck<Accident> accidents) throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        CrashServer server = round.server();
+        server.begin(round.number());
+        clients.protocols().begin(round.number());
+        Accident accident = prepare(round, clients, accidents);
+        try (Clients.Holder holder = clients.hold()) {
+            System.out.print("round " + round.number() + ": ");
+            System.out.print(accident.happen(round));
+            round.awaitGrant("free");
+            server.awaitAll();
+            clients.check(holder);
+            if (setup.isCluster()) {
+                round.deleteFiller();
+                NodeStates.compare(server, round.load()::violation);
             }
-            outageBeganNanos = System.nanoTime();
-            outageMillis = 0;
-            String details = switch (accident) {
-                case UPGRADE -> upgrade(number);
-                case LONG_FREEZE -> freezeLeader(bound.orElseThrow(), number);
-                default -> server.chooseVictim(random) + happen(accident, number);
-            };
-            awaitService(number);
             System.out.printf(
                     Locale.ROOT,
-                    "round %d: %s; a free lock was granted after %.1f s%n",
-                    number,
-                    details,
-                    outageMillis / 1e3);
-            boolean harmless = outageMillis <= HARMLESS_MILLIS || !stopsTheServer(accident);
-            try (LockClient fresh = LockClient.connect(server.uri())) {
-                load.checkRecords(fresh);
-                alone.check(fresh, harmless);
-                awaited.check(fresh, harmless);
-            }
-            load.checkProgress();
-            List<String> losses = load.takeLosses();
-            if (harmless && !losses.isEmpty()) {
-                load.violation("S6: clients lost locks although the outage was short: " + losses);
-            }
-        }
-    }
-
-    /** Takes locks of the text protocol and of LDLM from the leader, which is the chosen node afterwards. */
-    private BoundLocks acquireAtLeader(int round) throws IOException, InterruptedException {
-        for (int attempt = 1; ; attempt++) {
-            String leader = server.awaitLeader(false, LIMIT_SECONDS);
-            server.chooseVictim(leader);
-            BoundLocks locks = new BoundLocks(round + "-" + attempt);
-            try {
-                locks.acquire(server.port(), server.grpcPort(), server.isCluster());
-                if (leader.equals(server.awaitLeader(false, LIMIT_SECONDS))) {
-                    return locks;
-                }
-            } catch (IOException | LdlmException failed) {
-                // An election after the last accident ends these connections, and proves nothing.
-                if (attempt >= MAX_ATTEMPTS) {
-                    throw failed;
-                }
-            }
-            locks.close();
-        }
-    }
-
-    /** Waits until the present outage ends. */
-    private void awaitService(int round) throws IOException, InterruptedException {
-        awaitGrant("free-" + round);
-        long now = System.nanoTime();
-        outageMillis = Math.max(outageMillis, TimeUnit.NANOSECONDS.toMillis(now - outageBeganNanos));
-        outageBeganNanos = now;
-    }
-
-    private String upgrade(int round) throws IOException, InterruptedException {
-        Upgrade upgrade = new Upgrade(server, random.nextLong());
-        return round / UPGRADE_EVERY % 2 == 0 ? upgrade.nodeByNode(() -> awaitService(round)) : upgrade.allAtOnce();
-    }
-
-    /** Freezes the leader until the other nodes have granted a lock of its clients to another client. */
-    private String freezeLeader(BoundLocks bound, int round) throws IOException, InterruptedException {
-        long began = System.nanoTime();
-        server.freeze();
-        try {
-            awaitService(round);
-            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(KEPT_LIMIT_SECONDS);
-            while (!bound.isTakenOver()) {
-                if (System.nanoTime() - end > 0) {
-                    throw new IOException(
-                            "L3: a lock of a frozen leader's client stays for " + KEPT_LIMIT_SECONDS + " s");
-                }
-                Thread.sleep(50);
-            }
+                    "; %.0f s, longest silence %.1f s",
+                    (System.nanoTime() - began) / 1e9,
+                    round.load().pulse().longestMillisSince(began) / 1e3);
         } finally {
-            server.thaw();
-        }
-        outageBeganNanos = System.nanoTime();
-        return "SIGSTOP of the leader for " + TimeUnit.NANOSECONDS.toMillis(outageBeganNanos - began)
-                + " ms, until the locks of its clients were free";
-    }
-
-    private static boolean stopsTheServer(Accident accident) {
-        return accident != Accident.CLIENT_DEATH && accident != Accident.FULL_DISK && accident != Accident.CLOCK;
-    }
-
-    /** Disturbs the server and returns a description. The server is running again afterwards, but may not be ready. */
-    private String happen(Accident accident, int number)
-            throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        // The nodes of a cluster have decided about a failure after 2 s. A single server must outlast longer ones.
-        int millis = random.nextInt(server.isCluster() ? 2_500 : 7_000);
-        switch (accident) {
-            case KILL, KILL_AND_WAIT -> {
-                long down = accident == Accident.KILL ? 0 : 1_000 + millis % 4_000;
-                server.kill();
-                Thread.sleep(down);
-                server.start();
-                return "kill -9, started again after " + down + " ms";
-            }
-            case KILL_ALL -> {
-                server.killAll();
-                server.start();
-                return "kill -9 of all nodes, started again at once";
-            }
-            case TERMINATE -> {
-                server.terminate();
-                server.start();
-                return "SIGTERM, started again at once";
-            }
-            case PAUSE -> {
-                server.freeze();
-                Thread.sleep(1_000 + millis);
-                server.thaw();
-                return "SIGSTOP for " + (1_000 + millis) + " ms";
-            }
-            case CLIENT_DEATH -> {
-                loseClients("dead-" + number);
-                return "a client was killed, and a connection reset, while they held locks";
-            }
-            case FULL_DISK -> {
-                return "full disk, "
-                        + (fillDisk() ? "new locks and records were refused" : "not noticed by the server");
-            }
-            case SLOW_DISK -> {
-                long delay = 20L + millis % 500;
-                server.slowDisk(delay, 1_000 + millis);
-                return "each write to the disk took " + delay + " ms longer for " + (1_000 + millis) + " ms";
-            }
-            case NEW_DISK -> {
-                letIn(server.loseDisk());
-                return "kill -9, started again with an empty data directory, and let in";
-            }
-            case CUT -> {
-                return cutNetwork(millis, number);
-            }
-            case CLOCK -> {
-                int hours = millis % 49 - 24;
-                server.moveClock(hours);
-                Thread.sleep(2_000);
-                return "wall clock set to " + hours + " h from the real time";
-            }
-            default -> throw new AssertionError(accident);
+            System.out.println();
         }
     }
 
-    /** Lets a node back into the cluster that has lost its data. */
-    private void letIn(String node) throws IOException, InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
-        while (true) {
-            try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
-                admin.letIn(node, "");
-                return;
-            } catch (ClavigerException notYet) {
-                if (System.nanoTime() - end > 0) {
-                    throw new IOException("node " + node + " was not let in: " + notYet.getMessage(), notYet);
-                }
-            }
-            Thread.sleep(100);
+    /** Chooses the accident of a round, and takes the locks of the other protocols that must outlast it. */
+    private Accident prepare(Round round, Clients clients, Deck<Accident> accidents)
+            throws IOException, InterruptedException {
+        int number = round.number();
+        boolean upgrades = upgradedRelease(number).isPresent();
+        if (upgrades && number % PERIOD == FORMAT_UPGRADE) {
+            // That release does not keep the locks of the other protocols over a failover.
+            FormatUpgrade upgrade = new FormatUpgrade(round, format1.orElseThrow());
+            return same -> (rounds.seed() / 2 + number / PERIOD) % 2 == 0 ? upgrade.nodeByNode() : upgrade.allAtOnce();
         }
-    }
-
-    /** Cuts a node off. The others must go on. */
-    private String cutNetwork(int millis, int number)
-            throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        List<NodeNetwork.Cut> cuts = List.of(NodeNetwork.Cut.values());
-        NodeNetwork.Cut cut = cuts.get(millis % cuts.size());
-        long began = System.nanoTime();
-        server.cut(cut);
-        try {
-            awaitGrant("cut-" + number);
-            long outage = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-            Thread.sleep(millis);
-            return "network cut (" + cut.name().toLowerCase(Locale.ROOT) + ") for " + (outage + millis)
-                    + " ms, a free lock was granted after " + outage + " ms";
-        } finally {
-            server.repairNetwork();
+        BoundLocks bound = clients.protocols().acquireAtLeader();
+        if (upgrades) {
+            return same -> RollingUpgrade.run(round, clients.job());
         }
-    }
-
-    /** Ends a Java process and a text connection that hold locks. Other clients must get these locks (L3). */
-    private void loseClients(String name) throws IOException, InterruptedException {
-        Process holder = new ProcessBuilder(new HolderOptions(server.uri() + "?session-ttl=3s", name, 0).command())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try (BufferedReader says =
-                        new BufferedReader(new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8));
-                Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
-                BufferedReader answers =
-                        new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))) {
-            String held = says.readLine();
-            String granted = ProtocolClients.ask(socket, answers, "lock,name:" + name + "-text");
-            if (held == null || !granted.equals("ok")) {
-                throw new IOException("the clients that should die got no locks: " + held + ", " + granted);
-            }
-            // With this setting, closing the socket resets the connection.
-            socket.setSoLinger(true, 0);
-        } finally {
-            holder.destroyForcibly().waitFor();
+        if (setup.isCluster() && only.isEmpty() && number % PERIOD == LONG_FREEZE) {
+            return same -> ProcessAccidents.freezeLeader(round, bound);
         }
-        awaitGrant(name + "-text", KEPT_LIMIT_SECONDS);
-        awaitGrant(name);
-    }
-
-    /** Fills the disk, writes until the server refuses, and frees the disk. Returns whether the server refused. */
-    private boolean fillDisk() throws IOException, InterruptedException, ExecutionException, TimeoutException {
-        try (LockClient client = LockClient.connect(server.uri())) {
-            server.fillDisk();
-            Value value = Value.bytes(new byte[FLOOD_BYTES]);
-            for (int i = 0; i < FLOOD_WRITES; i++) {
-                client.keyValues().putAsync("flood", value).get(LIMIT_SECONDS, TimeUnit.SECONDS);
-            }
-            return false;
-        } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof RejectedException) {
-                Thread.sleep(FULL_DISK_MILLIS);
-                return true;
-            }
-            throw failed;
-        } finally {
-            server.freeDisk();
-        }
-    }
-
-    // ------------------------------------------------------------------------------------------ checks
-
-    /** Waits until a new client is granted a lock that no live client holds (L1, L3). */
-    private void awaitGrant(String name) throws IOException, InterruptedException {
-        awaitGrant(name, LIMIT_SECONDS);
-    }
-
-    private void awaitGrant(String name, long seconds) throws IOException, InterruptedException {
-        FreeLock.awaitGrant(server.uri(), name, seconds, server::isAlive);
-    }
-
-    /** Stops the load, and checks that no locks with certain names remain after all clients have closed (S9, L3). */
-    private void finish(ProtocolClients clients, Predicate<String> names) throws IOException, InterruptedException {
-        clients.stop();
-        try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
-            clients.load().checkNoLocksStay(admin, names, KEPT_LIMIT_SECONDS);
-        }
+        return accidents.next();
     }
 }

@@ -3,445 +3,260 @@ package io.claviger.lab.crash;
 import io.claviger.ClavigerException;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
-import io.claviger.lab.Signals;
+import io.claviger.ldlm.LdlmClient;
+import io.claviger.ldlm.LdlmClientBuilder;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A server with a data directory, or the nodes of a cluster, and methods to disturb them. In a cluster, the methods
- * disturb the {@linkplain #chooseVictim chosen} node. Used by one thread.
- */
-final class CrashServer implements AutoCloseable {
-    private static final int FILL_STEP_BYTES = 1 << 20;
-    private static final long STOP_SECONDS = 30;
-    private static final long POLL_MILLIS = 100;
+/** A server with a data directory, or the nodes of a cluster. One thread controls it, and all may connect to it. */
+final class CrashServer {
+    /** The exit status of a server whose disk has failed. */
+    private static final int DISK_FAILED = 70;
 
-    /** A node of a cluster makes a snapshot after about 100 entries. */
-    private static final String SMALL_SNAPSHOTS = "-Dclaviger.cluster.snapshot-bytes=20000";
+    private final Setup setup;
+    private final Supplier<String> javaOptions;
+    private final Ports ports = new Ports();
 
-    private final Path program;
-    private final Path folder;
-    private final Optional<Path> disk;
-    private final Optional<Path> timeLibrary;
-    private final Optional<NodeNetwork> network;
-    private final List<Node> nodes = new ArrayList<>();
-    private volatile int victim;
-    private String javaOptions = "";
-    private Optional<Path> formerRelease = Optional.empty();
+    /** A cluster has one more than it has members, for a change of the members. */
+    private final List<Node> all = new ArrayList<>();
 
-    /** A process with its options. */
-    private static final class Node {
-        private final String name;
-        private final int port;
-        private final int grpcPort;
-        private final List<String> options;
-        private volatile @Nullable Process process;
-
-        /** The program of a former release; empty = the node runs the program under test. */
-        private Optional<Path> release = Optional.empty();
-
-        Node(String name, int port, int grpcPort, List<String> options) {
-            this.name = name;
-            this.port = port;
-            this.grpcPort = grpcPort;
-            this.options = options;
-        }
-    }
+    private final List<Node> members = new CopyOnWriteArrayList<>();
+    private final Set<Node> mayEnd = new HashSet<>();
+    private final Patience patience = new Patience(this::watch);
+    private volatile Optional<Certificates> tls = Optional.empty();
+    private @Nullable RemoteAdmin admin;
 
     /**
      * Describes the server. {@link #start} starts it.
      *
-     * @param ports free ports: two for a server, or three for each node of a cluster
-     * @param disk a small file system for the data directory; empty = the directory is in the folder
-     * @param timeLibrary libfaketime; empty = the wall clock cannot be moved
-     * @param ownNetwork whether this program may change the firewall
+     * @param javaOptions returns the options for each start of a JVM
      */
-    CrashServer(
-            Path program,
-            Path folder,
-            List<Integer> ports,
-            Optional<Path> disk,
-            Optional<Path> timeLibrary,
-            boolean ownNetwork) {
-        this.program = program;
-        this.folder = folder;
-        this.disk = disk;
-        this.timeLibrary = timeLibrary;
-        if (ports.size() == 2) {
-            network = Optional.empty();
-            nodes.add(new Node("data", ports.get(0), ports.get(1), List.of()));
-        } else {
-            List<Integer> nodePorts = addCluster(ports);
-            network = ownNetwork ? Optional.of(new NodeNetwork(nodePorts)) : Optional.empty();
+    CrashServer(Setup setup, Supplier<String> javaOptions) throws IOException {
+        this.setup = setup;
+        this.javaOptions = javaOptions;
+        for (int i = 0; i < setup.nodes() + (setup.isCluster() ? 1 : 0); i++) {
+            all.add(new Node(setup, i, ports));
         }
-        Runtime.getRuntime().addShutdownHook(new Thread(this::close));
+        members.addAll(all.subList(0, setup.nodes()));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> all.forEach(Node::destroy)));
     }
 
-    /** Returns the ports for other nodes. */
-    private List<Integer> addCluster(List<Integer> ports) {
-        List<Integer> nodePorts = new ArrayList<>();
-        StringBuilder members = new StringBuilder();
-        for (int i = 0; i < ports.size(); i += 3) {
-            members.append(i == 0 ? "" : ",")
-                    .append(name(i / 3))
-                    .append("=127.0.0.1:")
-                    .append(ports.get(i + 2));
-            nodePorts.add(ports.get(i + 2));
-        }
-        for (int i = 0; i < ports.size(); i += 3) {
-            String name = name(i / 3);
-            List<String> options = List.of("--node", name, "--cluster", members.toString());
-            nodes.add(new Node(name, ports.get(i), ports.get(i + 1), options));
-        }
-        return nodePorts;
+    Setup setup() {
+        return setup;
     }
 
-    private static String name(int index) {
-        return String.valueOf((char) ('a' + index));
+    /** Returns the members and the spare node. */
+    List<Node> all() {
+        return List.copyOf(all);
     }
 
-    String uri() {
-        return "claviger://"
-                + nodes.stream().map(node -> "127.0.0.1:" + node.port).collect(Collectors.joining(","));
+    List<Node> members() {
+        return List.copyOf(members);
     }
 
-    /** Returns the port of the text protocol. In a cluster, each node takes clients for the leader. */
-    int port() {
-        return nodes.get(victim).port;
+    Node anyMember(Random random) {
+        List<Node> choice = members();
+        return choice.get(random.nextInt(choice.size()));
     }
 
-    int grpcPort() {
-        return nodes.get(victim).grpcPort;
+    /** Counts a spare node as a member from now on, with an empty data directory. The cluster does not know it yet. */
+    Node enlist() throws IOException {
+        Node spare =
+                all.stream().filter(node -> !members.contains(node)).findFirst().orElseThrow();
+        spare.files().deleteData();
+        members.add(spare);
+        return spare;
     }
 
-    List<String> names() {
-        return nodes.stream().map(node -> node.name).toList();
+    /** Kills a node that the cluster has removed, and makes it a spare one. */
+    void retire(Node node) throws InterruptedException {
+        members.remove(node);
+        node.kill();
     }
 
-    /** Lets the processes use only the fast compiler. The other one costs a short-lived process more than it saves. */
-    void preferShortStarts() {
-        javaOptions = "-XX:TieredStopAtLevel=1 ";
+    /** Gives a stopped node another address. */
+    void move(Node node) throws IOException {
+        node.move(ports);
     }
 
-    /**
-     * Waits until a node leads, and returns its name.
-     *
-     * @param ofAll whether all other nodes must follow it
-     */
-    String awaitLeader(boolean ofAll, long seconds) throws IOException, InterruptedException {
-        if (!isCluster()) {
-            return nodes.get(0).name;
-        }
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-        String last = "";
-        while (System.nanoTime() - end < 0 && isAlive()) {
-            try (RemoteAdmin admin = RemoteConfig.parse(uri()).connectAdmin()) {
-                List<RemoteAdmin.Node> known = admin.nodes();
-                long followers = known.stream()
-                        .filter(node -> node.state().equals("follows"))
-                        .count();
-                Optional<RemoteAdmin.Node> leader = known.stream()
-                        .filter(node -> node.state().equals("leads"))
-                        .findAny();
-                if (leader.isPresent() && (!ofAll || followers == nodes.size() - 1)) {
-                    return leader.get().name();
-                }
-                last = known.toString();
-            } catch (ClavigerException notYet) {
-                last = notYet.toString();
-            }
-            Thread.sleep(POLL_MILLIS);
-        }
-        throw new IOException("the cluster has no leader" + (ofAll ? " of all nodes: " : ": ") + last);
-    }
+    // ------------------------------------------------------------------------------------------ processes
 
-    boolean isCluster() {
-        return nodes.size() > 1;
-    }
-
-    boolean hasSmallDisk() {
-        return disk.isPresent() && !isCluster();
-    }
-
-    boolean hasMovableClock() {
-        return timeLibrary.isPresent();
-    }
-
-    /** Chooses the node that the next accident disturbs, and returns how to name it. */
-    String chooseVictim(Random random) {
-        victim = random.nextInt(nodes.size());
-        return isCluster() ? "node " + nodes.get(victim).name + ": " : "";
-    }
-
-    /** Chooses a node by its name. */
-    void chooseVictim(String name) {
-        victim = names().indexOf(name);
-    }
-
-    /** Kills all nodes, deletes their data, and starts a new cluster with the program of a former release. */
-    void beginAgainWith(Path release) throws IOException, InterruptedException {
+    /** Kills all nodes, deletes their data, and starts the members with this launcher. */
+    void beginAgain(Path launcher, Optional<Certificates> certificates) throws IOException, InterruptedException {
+        closeAdmin();
         killAll();
-        for (Node node : nodes) {
-            deleteData(node);
-            node.release = Optional.of(release);
+        tls = certificates;
+        for (Node node : members) {
+            node.files().deleteData();
+            node.install(launcher);
         }
-        formerRelease = Optional.of(release);
         start();
     }
 
-    /** Lets a node run the program under test from its next start on. */
-    void upgrade(String name) {
-        node(name).release = Optional.empty();
-    }
-
-    /** Runs the former release on the directory of a stopped node until it ends by itself. Returns its output. */
-    String startReleaseOnce(String name) throws IOException, InterruptedException {
-        Path output = folder.resolve("release.log");
-        Process process = command(node(name), formerRelease.orElseThrow())
-                .redirectOutput(output.toFile())
-                .start();
-        try {
-            process.waitFor(STOP_SECONDS, TimeUnit.SECONDS);
-        } finally {
-            process.destroyForcibly().waitFor();
-        }
-        return Files.readString(output);
-    }
-
-    private Node node(String name) {
-        return nodes.get(names().indexOf(name));
-    }
-
-    /** Starts the processes that do not run, and returns at once. */
+    /** Starts the members that are down, and returns at once. */
     void start() throws IOException {
-        for (Node node : nodes) {
-            Process former = node.process;
-            if (former == null || !former.isAlive()) {
+        for (Node node : members) {
+            if (!node.isStarted()) {
                 start(node);
             }
         }
     }
 
-    private void start(Node node) throws IOException {
-        node.process = command(node, node.release.orElse(program))
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                        folder.resolve("server.log").toFile()))
-                .start();
-    }
-
-    private ProcessBuilder command(Node node, Path launcher) throws IOException {
-        List<String> command = new ArrayList<>();
-        if (network.isPresent()) {
-            command.addAll(NodeNetwork.startOf(nodes.indexOf(node)));
+    void start(Node node) throws IOException {
+        List<String> options = new ArrayList<>();
+        if (setup.isCluster()) {
+            String cluster = members.stream()
+                    .map(member -> member.name() + "=" + member.address())
+                    .collect(Collectors.joining(","));
+            options.addAll(List.of("--node", node.name(), "--cluster", cluster));
         }
-        command.addAll(List.of(
-                launcher.toString(),
-                "serve",
-                "--data-dir",
-                data(node).toString(),
-                "--text-port",
-                Integer.toString(node.port),
-                "--grpc-port",
-                Integer.toString(node.grpcPort),
-                "--http-port",
-                "off",
-                "--ipc-socket",
-                "off"));
-        command.addAll(node.options);
-        ProcessBuilder builder = new ProcessBuilder(command);
-        String ours = javaOptions + (isCluster() ? SMALL_SNAPSHOTS : "");
-        builder.environment().merge("CLAVIGER_JAVA_OPTS", ours, (given, added) -> given + " " + added);
-        timeLibrary.ifPresent(library -> builder.environment()
-                .putAll(Map.of(
-                        "LD_PRELOAD",
-                        library.toString(),
-                        "FAKETIME_TIMESTAMP_FILE",
-                        clockFile().toString(),
-                        "FAKETIME_CACHE_DURATION",
-                        "1",
-                        "FAKETIME_DONT_FAKE_MONOTONIC",
-                        "1",
-                        // Without this setting, waiting threads of a JVM use processor time in a busy loop.
-                        "FAKETIME_FORCE_MONOTONIC_FIX",
-                        "0")));
-        if (timeLibrary.isPresent() && !Files.exists(clockFile())) {
-            moveClock(0);
-        }
-        return builder.redirectErrorStream(true);
-    }
-
-    Path data(String name) {
-        return data(node(name));
-    }
-
-    private Path data(Node node) {
-        return disk.filter(small -> hasSmallDisk()).orElse(folder).resolve(node.name);
-    }
-
-    boolean isAlive() {
-        return nodes.stream().map(node -> node.process).allMatch(process -> process != null && process.isAlive());
-    }
-
-    /** Sends SIGKILL and waits for the end of the process. */
-    void kill() throws InterruptedException {
-        running().destroyForcibly().waitFor();
+        tls.ifPresent(files -> options.addAll(files.serverOptions(setup.isCluster())));
+        node.start(options, javaOptions.get());
     }
 
     /** Kills all nodes at once. */
     void killAll() throws InterruptedException {
-        close();
-        for (Node node : nodes) {
-            Process killed = node.process;
-            if (killed != null) {
-                killed.waitFor();
-            }
+        members.forEach(Node::destroy);
+        for (Node node : members) {
+            node.kill();
         }
     }
 
-    /**
-     * Sends SIGTERM and waits for the end of the process.
-     *
-     * @throws IOException if it does not end in time
-     */
-    void terminate() throws IOException, InterruptedException {
-        running().destroy();
-        if (!running().waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
-            throw new IOException("the server still runs " + STOP_SECONDS + " s after SIGTERM");
+    /** Accepts in this round that a node ends because its disk has failed. It is then started again. */
+    void allowEnding(Node node) {
+        mayEnd.add(node);
+    }
+
+    /** Begins a round. */
+    void begin(int round) throws IOException {
+        watch();
+        mayEnd.clear();
+        note("round " + round);
+    }
+
+    /** Adds a line to the logs of all members. */
+    void note(String line) throws IOException {
+        for (Node node : members) {
+            node.note(line);
         }
     }
 
-    void freeze() throws IOException, InterruptedException {
-        Signals.send("STOP", running());
-    }
-
-    void thaw() throws IOException, InterruptedException {
-        Signals.send("CONT", running());
-    }
-
-    boolean hasNetwork() {
-        return network.isPresent();
-    }
-
-    /** Cuts the chosen node off from the other nodes. Clients still reach it. */
-    void cut(NodeNetwork.Cut cut) throws IOException, InterruptedException {
-        network.orElseThrow().cut(victim, cut);
-    }
-
-    void repairNetwork() throws IOException, InterruptedException {
-        network.orElseThrow().repair();
-    }
-
-    /** Makes each request of the server to write to its disk take longer, for some time. */
-    void slowDisk(long delayMillis, long millis) throws IOException, InterruptedException {
-        String calls = "fsync,fdatasync";
-        Process tracer = new ProcessBuilder(
-                        "strace",
-                        "-f",
-                        "-qq",
-                        "-o",
-                        "/dev/null",
-                        "-p",
-                        Long.toString(running().pid()),
-                        "-e",
-                        "trace=" + calls,
-                        "-e",
-                        "inject=" + calls + ":delay_exit=" + delayMillis * 1_000)
-                .inheritIO()
-                .start();
-        Thread.sleep(millis);
-        if (!tracer.isAlive()) {
-            throw new IOException("strace has ended with status " + tracer.exitValue());
-        }
-        // The server goes on at its normal speed when strace has ended.
-        tracer.destroy();
-        tracer.waitFor();
-    }
-
-    /** Kills the chosen node of a cluster, deletes its data and starts it again. Returns its name. */
-    String loseDisk() throws IOException, InterruptedException {
-        kill();
-        Node node = nodes.get(victim);
-        deleteData(node);
-        start();
-        return node.name;
-    }
-
-    private void deleteData(Node node) throws IOException {
-        if (Files.exists(data(node))) {
-            try (Stream<Path> files = Files.walk(data(node))) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
+    private void watch() throws IOException {
+        for (Node node : members) {
+            if (node.ending().isPresent()) {
+                int status = node.ending().getAsInt();
+                if (status != DISK_FAILED || !mayEnd.contains(node)) {
+                    throw new IOException(node + " has ended by itself with status " + status);
                 }
+                start(node);
             }
         }
     }
 
-    /** Moves the wall clock of the server, which notices it within a second. The monotonic clock does not change. */
-    void moveClock(int hours) throws IOException {
-        Files.writeString(clockFile(), (hours < 0 ? "" : "+") + hours + "h\n");
+    /** Returns a patience that ends when a node has ended by itself. */
+    Patience patience() {
+        return patience;
     }
 
-    /** Fills the small disk completely. */
-    void fillDisk() throws IOException {
-        try (FileChannel file = FileChannel.open(filler(), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            for (int step = FILL_STEP_BYTES; step > 0; step /= 2) {
-                fill(file, step);
-            }
+    // ------------------------------------------------------------------------------------------ connections
+
+    String uri() {
+        return uri(all.stream());
+    }
+
+    /** Returns a URI whose clients use only this node. */
+    String uri(Node node) {
+        return uri(Stream.of(node));
+    }
+
+    private String uri(Stream<Node> nodes) {
+        return nodes.map(node -> "127.0.0.1:" + node.textPort()).collect(Collectors.joining(",", "claviger://", ""))
+                + tls.map(Certificates::query).orElse("");
+    }
+
+    boolean hasTls() {
+        return tls.isPresent();
+    }
+
+    TextConnection connectText(Node node) throws IOException {
+        return new TextConnection(node, tls);
+    }
+
+    LdlmClient connectLdlm(Node node) {
+        LdlmClientBuilder builder =
+                LdlmClient.builder("127.0.0.1:" + node.grpcPort()).retries(0);
+        return tls.map(files -> builder.tls(files.forLdlm())).orElse(builder).connect();
+    }
+
+    /** Makes a call as the administrator. The connection stays until a call fails. */
+    <T> T ask(Function<RemoteAdmin, T> call) {
+        if (admin == null) {
+            admin = RemoteConfig.parse(uri()).connectAdmin();
         }
-    }
-
-    private static void fill(FileChannel file, int step) {
         try {
-            while (true) {
-                file.write(ByteBuffer.allocate(step));
+            return call.apply(admin);
+        } catch (ClavigerException failed) {
+            closeAdmin();
+            throw failed;
+        }
+    }
+
+    private void closeAdmin() {
+        if (admin != null) {
+            admin.close();
+            admin = null;
+        }
+    }
+
+    // ------------------------------------------------------------------------------------------ the leader
+
+    /** Waits until a member leads, and returns it. */
+    Node awaitLeader() throws IOException, InterruptedException {
+        return setup.isCluster() ? patience.get("a leader", () -> leader(ask(RemoteAdmin::nodes))) : members.get(0);
+    }
+
+    /** Waits until the cluster has these members at their addresses, and all follow one leader. Returns the leader. */
+    Node awaitAll() throws IOException, InterruptedException {
+        if (!setup.isCluster()) {
+            patience.run("the server", () -> ask(RemoteAdmin::status));
+            return members.get(0);
+        }
+        return patience.get("a leader of all nodes", () -> {
+            List<RemoteAdmin.Node> known = ask(RemoteAdmin::nodes);
+            if (known.size() != members.size() || !members.stream().allMatch(node -> takesPart(node, known))) {
+                throw new IOException(known.toString());
             }
-        } catch (IOException full) {
-            // The disk is full, as intended. A smaller step may still fit.
-        }
+            return leader(known);
+        });
     }
 
-    void freeDisk() throws IOException {
-        Files.deleteIfExists(filler());
+    /** Returns whether a node leads or follows, at its present address. */
+    static boolean takesPart(Node node, List<RemoteAdmin.Node> known) {
+        return known.stream()
+                .filter(row -> row.name().equals(node.name()) && row.address().equals(node.address()))
+                .anyMatch(row -> row.state().startsWith("leads") || row.state().startsWith("follows"));
     }
 
-    /** Kills all processes that run. */
-    @Override
-    public void close() {
-        for (Node node : nodes) {
-            Process started = node.process;
-            if (started != null) {
-                started.destroyForcibly();
-            }
-        }
-    }
-
-    private Path clockFile() {
-        return folder.resolve("clock");
-    }
-
-    private Path filler() {
-        return disk.orElseThrow().resolve("filler");
-    }
-
-    private Process running() {
-        Process started = nodes.get(victim).process;
-        if (started == null) {
-            throw new IllegalStateException("start the server first");
-        }
-        return started;
+    private Node leader(List<RemoteAdmin.Node> known) throws IOException {
+        List<String> leading = known.stream()
+                .filter(row -> row.state().startsWith("leads"))
+                .map(RemoteAdmin.Node::name)
+                .toList();
+        return members.stream()
+                .filter(node -> leading.equals(List.of(node.name())))
+                .findAny()
+                .orElseThrow(() -> new IOException(known.toString()));
     }
 }

@@ -15,8 +15,6 @@ import io.claviger.testkit.HistoryChecker.Grant;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
@@ -36,6 +34,7 @@ public final class DatabaseRun {
     /** A session survives an outage of this length. Its heartbeats are 3 s apart, and it needs time to reconnect. */
     private static final long HARMLESS_MILLIS = 4_000;
 
+    private static final int MAX_PAUSE_SECONDS = 10;
     private static final int CUTS = 12;
 
     private enum Accident {
@@ -52,9 +51,7 @@ public final class DatabaseRun {
     private final long seed;
     private final Random random;
     private final CrashLoad load;
-
-    /** The accidents of the next rounds. Each kind happens once before any is repeated. */
-    private final List<Accident> planned = new ArrayList<>();
+    private final Deck<Accident> accidents;
 
     private CrashClient mortal;
 
@@ -63,6 +60,7 @@ public final class DatabaseRun {
         this.proxy = proxy;
         this.seed = seed;
         random = new Random(seed);
+        accidents = new Deck<>(List.of(Accident.values()), random.nextLong());
         load = CrashLoad.started(uri(SESSION_SECONDS), seed);
         mortal = startMortal(0);
     }
@@ -73,7 +71,7 @@ public final class DatabaseRun {
             Arguments given = new Arguments(words);
             Path folder = Path.of(given.text("folder"));
             Rounds rounds = Rounds.of(given);
-            long pause = given.number("pause", SESSION_SECONDS, 0, CrashRun.LIMIT_SECONDS / 2);
+            long pause = given.number("pause", SESSION_SECONDS, 0, MAX_PAUSE_SECONDS);
             given.finish();
             return () -> {
                 CrashDatabase database = new CrashDatabase(folder, pause);
@@ -93,7 +91,7 @@ public final class DatabaseRun {
         return new CrashClient(load, uri(MORTAL_SESSION_SECONDS), "mortal-" + round, seed + round + 1);
     }
 
-    private boolean run(Rounds rounds, String options) throws InterruptedException {
+    private boolean run(Rounds rounds, String options) throws IOException, InterruptedException {
         long began = System.nanoTime();
         int done = 0;
         try {
@@ -108,7 +106,7 @@ public final class DatabaseRun {
         if (load.violations().isEmpty()) {
             load.stop();
             try (RemoteAdmin admin = admin()) {
-                load.checkNoLocksStay(admin, name -> true, CrashRun.LIMIT_SECONDS);
+                load.checkNoLocksStay(admin, name -> true);
             }
         }
         return rounds.report(done, load.grants(), load.writes(), load.violations(), options);
@@ -119,11 +117,7 @@ public final class DatabaseRun {
     }
 
     private void round(int number) throws IOException, InterruptedException {
-        if (planned.isEmpty()) {
-            planned.addAll(List.of(Accident.values()));
-            Collections.shuffle(planned, random);
-        }
-        Accident accident = planned.remove(0);
+        Accident accident = accidents.next();
         load.begin(number);
         mortal.awaitHolding();
         if (accident == Accident.FAIL_OVER) {
@@ -150,8 +144,8 @@ public final class DatabaseRun {
             };
             try (LockClient fresh = LockClient.connect(uri(SESSION_SECONDS))) {
                 load.checkRecords(fresh);
-                alone.check(fresh, harmless);
-                awaited.check(fresh, harmless);
+                alone.check(fresh, () -> harmless);
+                awaited.check(fresh, () -> harmless);
             }
             load.checkProgress();
             List<String> losses = load.takeLosses();
@@ -188,7 +182,7 @@ public final class DatabaseRun {
         mortal.pause();
         try (LockClient client = LockClient.connect(uri(SESSION_SECONDS))) {
             Lease lease = client.lock(mortal.lock())
-                    .acquire(Duration.ofSeconds(CrashRun.LIMIT_SECONDS))
+                    .acquire(Duration.ofSeconds(Patience.SECONDS))
                     .orElseThrow(() -> new IOException("L3: the lock of a paused client stays"));
             long granted = System.nanoTime();
             // The client may have stopped in the middle of a call. That must not block the others.
@@ -266,6 +260,6 @@ public final class DatabaseRun {
 
     /** Waits until a new client is granted a lock that no live client holds, and returns the token. */
     private long awaitGrant(String name) throws IOException, InterruptedException {
-        return FreeLock.awaitGrant(uri(SESSION_SECONDS), name, CrashRun.LIMIT_SECONDS, () -> true);
+        return FreeLock.awaitGrant(uri(SESSION_SECONDS), name, Patience.PLAIN);
     }
 }

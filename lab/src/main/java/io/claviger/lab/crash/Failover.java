@@ -5,21 +5,18 @@ import io.claviger.LockClient;
 import io.claviger.lab.Arguments;
 import io.claviger.lab.Load;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.stream.DoubleStream;
-import java.util.stream.Stream;
 
 /**
  * Kills and freezes the leader of a cluster, and checks how long clients get no service. The machine must have nothing
  * else to do.
  */
 public final class Failover {
-    private static final String USAGE = "Failover program=FILE folder=DIR ports=N,N,… (three for each node) [rounds=3]";
+    private static final String USAGE = "Failover " + Setup.USAGE + " [rounds=3]";
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -50,18 +47,10 @@ public final class Failover {
     public static void main(String[] words) {
         Load.main("Failover", USAGE, () -> {
             Arguments given = new Arguments(words);
-            CrashServer cluster = new CrashServer(
-                    Path.of(given.text("program")),
-                    Path.of(given.text("folder")),
-                    Stream.of(given.text("ports").split(",", -1))
-                            .map(Integer::valueOf)
-                            .toList(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    false);
+            Setup setup = Setup.of(given);
             long rounds = given.number("rounds", 3, 1, 1_000_000);
             given.finish();
-            return () -> new Failover(cluster).run(rounds);
+            return () -> new Failover(new CrashServer(setup, () -> "")).run(rounds);
         });
     }
 
@@ -95,15 +84,14 @@ public final class Failover {
     private Outage L7_serviceResumesInTimeAfterTheLeaderFails(Failure failure, int round)
             throws IOException, InterruptedException {
         cluster.start();
-        String leader = cluster.awaitLeader(true, PATIENCE.toSeconds());
-        cluster.chooseVictim(leader);
+        Node leader = cluster.awaitAll();
         try (LockClient connected = LockClient.connect(cluster.uri());
                 Lease held = connected.lock("held").acquire(PATIENCE).orElseThrow()) {
             long began = System.nanoTime();
             if (failure == Failure.KILL) {
-                cluster.kill();
+                leader.kill();
             } else {
-                cluster.freeze();
+                leader.freeze();
             }
             Lease next = connected.lock("free").acquire(PATIENCE).orElseThrow();
             double first = (System.nanoTime() - began) / 1e9;
@@ -117,13 +105,13 @@ public final class Failover {
                     "round %d: %s of the leader %s; next grant after %.2f s, a new client was served after %.2f s%n",
                     round,
                     failure.signal,
-                    leader,
+                    leader.name(),
                     first,
                     seconds);
             // Throws if the new leader does not know the lock.
             held.renew();
             if (failure == Failure.FREEZE) {
-                cluster.thaw();
+                leader.thaw();
             }
             return new Outage(first, seconds);
         }

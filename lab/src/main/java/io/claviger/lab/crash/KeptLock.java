@@ -7,6 +7,7 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.testkit.HistoryChecker.Grant;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 
 /** A lock that is held, and may have waiters, while the server is disturbed. */
 final class KeptLock {
@@ -36,10 +38,13 @@ final class KeptLock {
     }
 
     /** Adds a waiter. Blocks until the waiter is queued. */
-    void addWaiter(RemoteAdmin admin) throws InterruptedException {
+    void addWaiter(RemoteAdmin admin) throws IOException, InterruptedException {
         long asked = System.nanoTime();
         CompletableFuture<Lease> waiting = lock.acquireAsync();
-        while (admin.lock(lock.name()).orElseThrow().lock().waiting() <= waiters.size()) {
+        while (admin.lock(lock.name()).map(report -> report.lock().waiting()).orElse(0) <= waiters.size()) {
+            if (waiting.isDone() || !lease.isValid()) {
+                throw new IOException("the session for '" + lock.name() + "' has ended");
+            }
             Thread.sleep(1);
         }
         waiters.add(new Waiter(waiting, asked, System.nanoTime()));
@@ -50,10 +55,10 @@ final class KeptLock {
      * waiters get it.
      *
      * @param contender a client that was opened after the disturbance
-     * @param mustLive whether the disturbance was too short to end a lease
+     * @param mustLive tells whether the disturbance was too short to end a lease
      */
-    void check(LockClient contender, boolean mustLive) throws InterruptedException {
-        Optional<Lease> taken = contender.lock(lock.name()).tryAcquire();
+    void check(LockClient contender, BooleanSupplier mustLive) throws IOException, InterruptedException {
+        Optional<Lease> taken = Patience.PLAIN.get("an answer", contender.lock(lock.name())::tryAcquire);
         boolean granted = taken.isPresent()
                 || waiters.stream().anyMatch(waiter -> waiter.lease().isDone());
         long now = System.nanoTime();
@@ -78,8 +83,8 @@ final class KeptLock {
         }
     }
 
-    private void checkGranted(Waiter waiter, boolean mustLive) throws InterruptedException {
-        try (Lease next = waiter.lease().get(CrashRun.LIMIT_SECONDS, TimeUnit.SECONDS)) {
+    private void checkGranted(Waiter waiter, BooleanSupplier mustLive) throws InterruptedException {
+        try (Lease next = waiter.lease().get(Patience.SECONDS, TimeUnit.SECONDS)) {
             long granted = System.nanoTime();
             load.add(new Grant(
                     lock.name(),
@@ -91,12 +96,12 @@ final class KeptLock {
                     granted,
                     next.isValid() ? System.nanoTime() : granted));
         } catch (ExecutionException failed) {
-            if (mustLive || !(failed.getCause() instanceof ClavigerException)) {
+            if (mustLive.getAsBoolean() || !(failed.getCause() instanceof ClavigerException)) {
                 load.violation("L1: a waiter for '" + lock.name() + "' failed: " + failed.getCause());
             }
         } catch (TimeoutException late) {
-            load.violation("L1: '" + lock.name() + "' is free, but its waiter got nothing for " + CrashRun.LIMIT_SECONDS
-                    + " s");
+            load.violation(
+                    "L1: '" + lock.name() + "' is free, but its waiter got nothing for " + Patience.SECONDS + " s");
         }
     }
 }

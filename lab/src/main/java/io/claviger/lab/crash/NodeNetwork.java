@@ -13,8 +13,6 @@ import java.util.stream.Collectors;
 final class NodeNetwork {
     private static final int FIRST_GROUP_ID = 60_001;
 
-    private final List<Integer> ports;
-
     /** The direction in which packets are lost. */
     enum Cut {
         /** Nothing that the node sends arrives. */
@@ -24,34 +22,33 @@ final class NodeNetwork {
         BOTH
     }
 
-    /** @param ports the ports on which the nodes listen for other nodes */
-    NodeNetwork(List<Integer> ports) {
-        this.ports = List.copyOf(ports);
-    }
+    private NodeNetwork() {}
 
     /** Returns the command that starts a program as this node. */
-    static List<String> startOf(int node) {
+    static List<String> startOf(Node node) {
         return List.of("setpriv", "--regid", groupId(node), "--clear-groups");
     }
 
-    private static String groupId(int node) {
-        return Integer.toString(FIRST_GROUP_ID + node);
+    private static String groupId(Node node) {
+        return Integer.toString(FIRST_GROUP_ID + node.index());
     }
 
     /** Cuts a node off from the other nodes. Clients still reach it. */
-    void cut(int node, Cut cut) throws IOException, InterruptedException {
+    static void cut(Node node, List<Node> members, Cut cut) throws IOException, InterruptedException {
         if (cut != Cut.RECEIVING) {
-            String all = ports.stream().map(String::valueOf).collect(Collectors.joining(","));
+            String all = members.stream()
+                    .map(member -> Integer.toString(member.peerPort()))
+                    .collect(Collectors.joining(","));
             drop("-m", "owner", "--gid-owner", groupId(node), "-m", "multiport", "--ports", all);
         }
         if (cut != Cut.SENDING) {
-            String port = ports.get(node).toString();
+            String port = Integer.toString(node.peerPort());
             drop("-m", "owner", "!", "--gid-owner", groupId(node), "--dport", port);
         }
     }
 
     /** Repairs the network. */
-    void repair() throws IOException, InterruptedException {
+    static void repair() throws IOException, InterruptedException {
         run(List.of("iptables", "-F", "OUTPUT"));
     }
 

@@ -4,18 +4,12 @@ import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmLock;
 import io.claviger.ldlm.LdlmOptions;
 import io.claviger.testkit.HistoryChecker.Grant;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -26,38 +20,34 @@ final class ProtocolClients {
     /** The lease of text and LDLM clients. It is short, because their grants outlast a failover by this time (S17). */
     private static final int SHORT_LEASE_SECONDS = 1;
 
-    private static final int CONNECT_MILLIS = 5_000;
     private static final Pattern TEXT_GRANT = Pattern.compile("ok,token:(\\d+),key:.*");
 
     private final CrashServer server;
     private final CrashLoad load;
-    private final LdlmClient ldlm;
+    private final Queue<LdlmClient> idleLdlm = new ConcurrentLinkedQueue<>();
     private final Queue<BoundLocks> bound = new ConcurrentLinkedQueue<>();
+    private int acquisitions;
 
-    /** Connects to a running server, and adds the workers to the load. */
+    /** Adds the workers to the load. */
     ProtocolClients(CrashServer server, CrashLoad load) {
         this.server = server;
         this.load = load;
-        ldlm = LdlmClient.builder("127.0.0.1:" + server.grpcPort()).retries(0).connect();
-        load.startKind("text client", this::lockWithText);
+        if (server.hasTls()) {
+            // Each of its locks costs a handshake.
+            load.start("text client", this::lockWithText);
+        } else {
+            load.startKind("text client", this::lockWithText);
+        }
         load.startKind("LDLM client", this::lockWithLdlm);
         load.start("contender", this::contend);
     }
 
-    CrashLoad load() {
-        return load;
-    }
-
     private void lockWithText(Random random) throws IOException, InterruptedException {
-        try (Socket socket = new Socket()) {
-            socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(CrashRun.LIMIT_SECONDS));
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()), CONNECT_MILLIS);
-            BufferedReader answers =
-                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+        try (TextConnection connection = server.connectText(server.anyMember(random))) {
             String name = load.mutex(random);
             String lease = name.startsWith(BoundLocks.PREFIX) ? "" : ",lease:" + SHORT_LEASE_SECONDS;
             long asked = System.nanoTime();
-            Matcher grant = TEXT_GRANT.matcher(ask(socket, answers, "lock,name:" + name + lease + ",wait:0.5,info:1"));
+            Matcher grant = TEXT_GRANT.matcher(connection.ask("lock,name:" + name + lease + ",wait:0.5,info:1"));
             if (!grant.matches()) {
                 return;
             }
@@ -67,7 +57,7 @@ final class ProtocolClients {
             long token = Long.parseLong(grant.group(1));
             boolean released = false;
             try {
-                released = ask(socket, answers, "release").equals("released");
+                released = connection.ask("release").equals("released");
             } finally {
                 // Only the answer to the release proves that the lock was held until then.
                 load.add(new Grant(name, 1, 1, token, asked, granted, granted, released ? releasing : granted));
@@ -75,17 +65,20 @@ final class ProtocolClients {
         }
     }
 
-    /** Sends a line and returns the answer. */
-    static String ask(Socket socket, BufferedReader answers, String line) throws IOException {
-        socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
-        String answer = answers.readLine();
-        if (answer == null) {
-            throw new IOException("the connection has ended");
+    /** A connection is used until a call fails. Then the next one goes to another node. */
+    private void lockWithLdlm(Random random) throws InterruptedException {
+        LdlmClient ldlm =
+                Objects.requireNonNullElseGet(idleLdlm.poll(), () -> server.connectLdlm(server.anyMember(random)));
+        try {
+            lockWithLdlm(ldlm, random);
+        } catch (RuntimeException failed) {
+            ldlm.close();
+            throw failed;
         }
-        return answer;
+        idleLdlm.add(ldlm);
     }
 
-    private void lockWithLdlm(Random random) throws InterruptedException {
+    private void lockWithLdlm(LdlmClient ldlm, Random random) throws InterruptedException {
         String name = load.mutex(random);
         LdlmOptions options = name.startsWith(BoundLocks.PREFIX)
                 ? LdlmOptions.DEFAULT
@@ -123,9 +116,23 @@ final class ProtocolClients {
         }
     }
 
-    /** Lets a client ask for these locks until {@link #begin} or {@link #stop} gives them up. */
-    void contendFor(BoundLocks locks) {
-        bound.add(locks);
+    /** Takes locks from the leader, and lets a client ask for them until {@link #begin} or {@link #stop} gives them up. */
+    BoundLocks acquireAtLeader() throws IOException, InterruptedException {
+        BoundLocks taken = server.patience().get("locks of the text protocol and of LDLM", () -> {
+            BoundLocks locks = new BoundLocks(++acquisitions, server.awaitLeader());
+            try {
+                locks.acquire(server);
+                if (!locks.node().equals(server.awaitLeader())) {
+                    throw new IOException("the leader has changed");
+                }
+                return locks;
+            } catch (IOException | RuntimeException failed) {
+                locks.close();
+                throw failed;
+            }
+        });
+        bound.add(taken);
+        return taken;
     }
 
     /** Ends the whole load, and closes the clients. */
@@ -134,6 +141,6 @@ final class ProtocolClients {
         for (BoundLocks locks : bound) {
             locks.close();
         }
-        ldlm.close();
+        idleLdlm.forEach(LdlmClient::close);
     }
 }

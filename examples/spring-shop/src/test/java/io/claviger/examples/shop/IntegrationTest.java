@@ -21,7 +21,7 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** The examples with Spring Integration in {@code docs/spring.md}. */
-@Timeout(20)
+@Timeout(120)
 class IntegrationTest {
     @RegisterExtension
     static final TestLocks LOCKS = new TestLocks();

@@ -1,0 +1,24 @@
+package io.claviger.cli.cluster;
+
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Command;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteAdmin.Node;
+import java.util.List;
+
+/** {@code claviger cluster cancel}: stops a change of the members. */
+@Command(
+        name = "cancel",
+        header = {"Cancel a cluster add or replace that is under way.", ""},
+        usage = "claviger cluster cancel [options]",
+        description = "The members stay as they were. You can add the node again later.")
+final class ClusterCancelCommand extends NodesCommand {
+    ClusterCancelCommand(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    List<Node> nodes(RemoteAdmin admin) {
+        return admin.cancelMemberChange();
+    }
+}

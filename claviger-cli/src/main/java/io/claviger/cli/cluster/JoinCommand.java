@@ -1,0 +1,33 @@
+package io.claviger.cli.cluster;
+
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteAdmin.Node;
+import java.util.List;
+
+/** The common part of the commands that add a node. They print its progress on standard error. */
+abstract class JoinCommand extends NodesCommand {
+    /** The last line of progress; empty before the first one. */
+    private String printed = "";
+
+    JoinCommand(CliContext context) {
+        super(context);
+    }
+
+    /** See {@link RemoteAdmin#letIn}. */
+    final List<Node> letIn(RemoteAdmin admin, String node, String address) {
+        return admin.letIn(node, address, progress -> print(TerminalText.of("node " + node + " " + progress)));
+    }
+
+    private void print(String line) {
+        if (printed.isEmpty()) {
+            complain("the change continues if you interrupt this command. To stop it, run: claviger cluster cancel"
+                    + serverOption());
+        }
+        if (!line.equals(printed)) {
+            printed = line;
+            complain(line);
+        }
+    }
+}

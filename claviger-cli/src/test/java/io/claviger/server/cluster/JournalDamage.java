@@ -1,0 +1,60 @@
+package io.claviger.server.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import io.claviger.server.log.CallerLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Changes the state of a stopped node in a way that no checksum notices. */
+public final class JournalDamage {
+    private JournalDamage() {}
+
+    private static Path journal(Path dataDirectory) {
+        return dataDirectory.resolve("cluster").resolve(FormerJournal.ENGINE).resolve("journal");
+    }
+
+    /** Returns whether an entry of a node contains a text. The node may run. */
+    public static boolean contains(Path dataDirectory, String text) {
+        try {
+            return JournalStorage.entriesIn(journal(dataDirectory)).stream()
+                    .anyMatch(entry -> new String(JournalContent.encode(entry), ISO_8859_1).contains(text));
+        } catch (IOException notYet) {
+            return false;
+        }
+    }
+
+    /** Replaces a text in the entries of a node by another one of the same length. */
+    public static void replace(Path dataDirectory, String right, String wrong) throws IOException {
+        Path folder = journal(dataDirectory);
+        List<LogEntry> entries = JournalStorage.entriesIn(folder);
+        List<byte[]> records = new ArrayList<>(
+                List.of(JournalContent.keep(entries.get(0).getId().getIndex(), 0)));
+        for (LogEntry entry : entries) {
+            if (entry.getType() == EntryType.ENTRY_TYPE_DATA) {
+                String data = new String(JournalStorage.bytes(entry.getData()), ISO_8859_1);
+                entry.setData(ByteBuffer.wrap(data.replace(right, wrong).getBytes(ISO_8859_1)));
+            }
+            records.add(JournalContent.encode(entry));
+        }
+        CallerLog journal = CallerLog.open(folder);
+        try {
+            new JournalStorage(journal, new JournalContent(), new JournalStorage.Listener() {
+                        @Override
+                        public void diskFull(boolean full) {}
+
+                        @Override
+                        public void failed(Throwable cause) {}
+                    })
+                    .journal()
+                    .write(records);
+        } finally {
+            journal.close();
+        }
+    }
+}

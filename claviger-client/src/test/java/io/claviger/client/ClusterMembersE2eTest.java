@@ -1,0 +1,185 @@
+package io.claviger.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.ServerAddress;
+import io.claviger.client.RemoteAdmin.Node;
+import io.claviger.kv.Value;
+import io.claviger.server.ClavigerServer;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.ServerConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Changes the members of a cluster in this process, as an administrator does. */
+@Tag("full")
+@Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class ClusterMembersE2eTest {
+    private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
+
+    @TempDir
+    Path folder;
+
+    private final Map<String, ClavigerServer> running = new LinkedHashMap<>();
+    private final Map<String, ServerAddress> members = new LinkedHashMap<>();
+    private final Map<String, Integer> ports = new LinkedHashMap<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    @AfterEach
+    void end() {
+        System.clearProperty(SNAPSHOT_BYTES);
+        threads.shutdownNow();
+        running.values().forEach(ClavigerServer::close);
+    }
+
+    private static ServerSocket listen() throws IOException {
+        return new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
+    }
+
+    /** Gives the nodes new addresses, and starts them. */
+    private void startAnywhere(String... names) throws Exception {
+        for (String name : names) {
+            try (ServerSocket forNodes = listen();
+                    ServerSocket forClients = listen()) {
+                members.put(name, new ServerAddress("127.0.0.1", forNodes.getLocalPort()));
+                ports.put(name, forClients.getLocalPort());
+            }
+        }
+        for (String name : names) {
+            start(name, name);
+        }
+    }
+
+    private void start(String name, String disk) throws Exception {
+        running.put(
+                name,
+                ClavigerServer.start(ServerConfig.builder()
+                        .textPort(Objects.requireNonNull(ports.get(name)))
+                        .grpcPort(ServerConfig.OFF)
+                        .dataDirectory(folder.resolve(disk))
+                        .cluster(new ClusterConfig(name, members, Optional.empty()))
+                        .build()));
+    }
+
+    private void stop(String... names) {
+        for (String name : names) {
+            Objects.requireNonNull(running.remove(name)).close();
+        }
+    }
+
+    private String uri() {
+        String hosts = ports.values().stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+        return "claviger://" + hosts + "?connect-timeout=60s";
+    }
+
+    private RemoteAdmin administer() {
+        return RemoteConfig.parse(uri()).connectAdmin();
+    }
+
+    private static List<String> followers(RemoteAdmin admin) {
+        return admin.nodes().stream()
+                .filter(node -> !node.state().startsWith("leads"))
+                .map(Node::name)
+                .toList();
+    }
+
+    @Test
+    void aRemovalThatWouldLoseTheMajorityIsRefused_butLostNodesCanBeRemoved() throws Exception {
+        startAnywhere("a", "b", "c", "d", "e");
+        try (RemoteAdmin admin = administer()) {
+            // The first node has founded the cluster, and leads it. The others were heard a moment ago.
+            stop("d", "e");
+            assertThatThrownBy(() -> admin.remove("b"))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContainingAll("3 of 4 nodes", "node d does not answer, node e does not answer");
+            assertThat(admin.remove("e")).hasSize(4);
+            assertThat(admin.remove("d")).extracting(Node::name).containsExactly("a", "b", "c");
+        }
+    }
+
+    @Test
+    void aDiskIsReplacedAfterAllNodesHaveMoved() throws Exception {
+        System.setProperty(SNAPSHOT_BYTES, "20000");
+        startAnywhere("a", "b", "c");
+        administer().close();
+        stop("c", "b", "a");
+        startAnywhere("a", "b", "c");
+        try (LockClient client = LockClient.connect(uri());
+                RemoteAdmin admin = administer()) {
+            for (int i = 0; i < 80; i++) {
+                client.keyValues().put("release", Value.bytes(new byte[30_000]));
+            }
+            String lost = followers(admin).get(0);
+            stop(lost);
+            start(lost, "new");
+            assertThat(admin.letIn(lost, "")).hasSize(3);
+            assertThat(folder.resolve("new/cluster/jraft/snapshot")).isNotEmptyDirectory();
+        }
+    }
+
+    @Test
+    void aStalledAddShowsItsState_excludesOtherChanges_andIsCancelled() throws Exception {
+        startAnywhere("a", "b", "c");
+        try (RemoteAdmin admin = administer();
+                ServerSocket proxy = listen()) {
+            startAnywhere("d");
+            String direct = String.valueOf(members.get("d"));
+            String failing = "127.0.0.1:" + proxy.getLocalPort();
+            Future<?> passed = threads.submit(() -> passOnTheInvitation(proxy));
+            CompletableFuture<String> progress = new CompletableFuture<>();
+            Future<?> add = threads.submit(() -> admin.letIn("d", failing, progress::complete));
+            assertThat(progress.get()).containsAnyOf("does not answer", "lags by");
+            passed.get();
+            CompletableFuture<String> progressAgain = new CompletableFuture<>();
+            Future<?> repeated = threads.submit(() -> admin.letIn("d", failing, progressAgain::complete));
+            progressAgain.get();
+
+            assertThat(admin.nodes().get(3).state()).startsWith("joins: ");
+            assertThatThrownBy(() -> admin.remove("b")).hasMessageContainingAll("'d' is being added", "cluster cancel");
+            assertThat(admin.cancelMemberChange()).extracting(Node::name).containsExactly("a", "b", "c");
+            assertThatThrownBy(add::get).hasMessageContainingAll("has cancelled", "The members are unchanged");
+            assertThatThrownBy(repeated::get).hasMessageContaining("has cancelled");
+            assertThatThrownBy(admin::cancelMemberChange).hasMessageContaining("no change of members is under way");
+            assertThat(admin.letIn("d", direct)).hasSize(4);
+        }
+    }
+
+    /** Connects the leader to node d for its card and its invitation. Then closes all connections, until the test ends. */
+    private boolean passOnTheInvitation(ServerSocket proxy) throws IOException {
+        int port = Objects.requireNonNull(members.get("d")).port();
+        for (int i = 0; i < 2; i++) {
+            try (Socket leader = proxy.accept();
+                    Socket node = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                var unused = threads.submit(() -> node.getInputStream().transferTo(leader.getOutputStream()));
+                leader.getInputStream().transferTo(node.getOutputStream());
+            }
+        }
+        var unused = threads.submit(() -> {
+            while (true) {
+                proxy.accept().close();
+            }
+        });
+        return true;
+    }
+}

@@ -1,0 +1,179 @@
+package io.claviger.server.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.claviger.internal.FormFields;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when the nodes compare their states, and keeps the alarms. An alarm stops nothing, because the majority can be the
+ * damaged side. Thread-safe.
+ *
+ * <p>Each node asks the leader for a comparison when it has a new snapshot or a new leader, and so also after its start. The
+ * leader makes one comparison at a time. It tells all nodes about the alarms, so that the next leader has them.
+ */
+final class StateChecks {
+    private static final String REQUEST = "compare soon";
+    private static final String ALARMS = "alarms ";
+    private static final String OK = "ok";
+    private static final int FORMAT = 1;
+    private static final String TO = "to";
+    private static final String INDEX = "index";
+    private static final String PEER = "peer";
+    private static final long WATCH_MILLIS = 1_000;
+
+    /** The requests of this time share a comparison, and clients reconnect first after an election. */
+    private static final Duration DELAY = Duration.ofSeconds(5);
+
+    /** After a comparison, the next automatic one waits this many times as long as it took. */
+    private static final int PAUSE_FACTOR = 10;
+
+    /** A comparison is repeated after this time, unless all members were equal. */
+    private static final Duration REPEAT = Duration.ofMinutes(10);
+
+    private static final Logger log = LoggerFactory.getLogger(StateChecks.class);
+
+    private final String self;
+    private final RaftLog entries;
+    private final DigestExchange exchange;
+    private final ScheduledExecutorService thread =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-compare", true));
+    private final AtomicBoolean isRequested = new AtomicBoolean();
+
+    /** The ids of the members whose state differs. */
+    private volatile Set<String> alarms = Set.of();
+
+    // Confined to the thread.
+    private String lastCause = "";
+    private long earliestNanos = System.nanoTime();
+    private Optional<Long> dueNanos = Optional.empty();
+
+    /** Creates the checks of the member with the id {@code self}. */
+    StateChecks(String self, RaftLog entries) {
+        this.self = self;
+        this.entries = entries;
+        this.exchange = new DigestExchange(self, entries);
+    }
+
+    void start() {
+        var unused = thread.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void watch() {
+        try {
+            requestIfChanged();
+            if (!entries.leads()) {
+                return;
+            }
+            long now = System.nanoTime();
+            long soon = now + DELAY.toNanos();
+            if (isRequested.getAndSet(false)) {
+                dueNanos = Optional.of(dueNanos.filter(due -> due - soon < 0).orElse(soon));
+            }
+            if (dueNanos.filter(due -> now - due >= 0).isPresent() && now - earliestNanos >= 0) {
+                compare();
+            }
+        } catch (IOException | RuntimeException notNow) {
+            log.debug("The states cannot be compared now", notNow);
+        }
+    }
+
+    private void requestIfChanged() throws IOException {
+        String leader = entries.leader();
+        String cause = leader.isEmpty() ? "" : leader + " " + entries.digests().snapshotIndex();
+        if (!cause.equals(lastCause)) {
+            for (Member member : entries.members()) {
+                if (member.peer().equals(leader)) {
+                    entries.ask(member.address(), REQUEST, Membership.ANSWER_SECONDS);
+                }
+            }
+            lastCause = cause;
+        }
+    }
+
+    private void compare() {
+        long begun = System.nanoTime();
+        DigestTally tally = exchange.collect();
+        long now = System.nanoTime();
+        earliestNanos = now + PAUSE_FACTOR * (now - begun);
+        dueNanos = tally.isAllEqual() ? Optional.empty() : Optional.of(now + REPEAT.toNanos());
+        log.debug("Compared the states: {}", tally);
+        Set<String> found = tally.alarmsAfter(alarms);
+        setAlarms(found, tally.index());
+        for (DigestTally.Answer answer : tally.answers()) {
+            if (!answer.digest().isEmpty() && !answer.member().peer().equals(self)) {
+                tell(answer.member(), found, tally.index());
+            }
+        }
+    }
+
+    private void tell(Member member, Set<String> found, long index) {
+        FormFields message = FormFields.ofFormat(FORMAT).add(TO, member.peer()).add(INDEX, index);
+        found.forEach(peer -> message.add(PEER, peer));
+        try {
+            entries.ask(member.address(), ALARMS + message.encoded(), Membership.ANSWER_SECONDS);
+        } catch (IOException silent) {
+            log.debug("Node {} gets the alarms after the next comparison", member.node(), silent);
+        }
+    }
+
+    private synchronized void setAlarms(Set<String> found, long index) {
+        if (found.equals(alarms)) {
+            return;
+        }
+        alarms = found;
+        if (found.isEmpty()) {
+            log.info("The states of the nodes no longer differ after entry {}", index);
+        } else {
+            log.error(
+                    "The states of the nodes differ after entry {}: the digest of {} is not that of a majority. Either"
+                            + " side may have lost confirmed changes. See recovery.md in"
+                            + " the manual",
+                    index,
+                    differing().stream().map(node -> "node " + node).collect(Collectors.joining(" and ")));
+        }
+    }
+
+    /** Returns the names of the members whose state differs, in their order. Never blocks. */
+    Set<String> differing() {
+        Set<String> peers = alarms;
+        return entries.members().stream()
+                .filter(member -> peers.contains(member.peer()))
+                .map(Member::node)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Answers another node; empty if the question has another subject. <b>Blocks.</b> */
+    Optional<String> answer(String question) {
+        if (question.equals(REQUEST)) {
+            isRequested.set(true);
+            return Optional.of(OK);
+        }
+        if (question.startsWith(ALARMS)) {
+            FormFields message =
+                    FormFields.read(question.substring(ALARMS.length()).getBytes(UTF_8), FORMAT);
+            if (message.text(TO).equals(self)) {
+                setAlarms(Set.copyOf(message.all(PEER)), message.number(INDEX));
+            }
+            return Optional.of(OK);
+        }
+        return question.startsWith(DigestExchange.QUESTION) ? Optional.of(exchange.answer(question)) : Optional.empty();
+    }
+
+    /** Begins no more comparisons. */
+    void close() {
+        thread.shutdown();
+    }
+}

@@ -1,0 +1,54 @@
+package io.claviger.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.cluster.DigestTally.Answer;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each letter is the digest of one of the nodes a, b, c and so on. A node with a dash has none. */
+class DigestTallyTest {
+    private static DigestTally tally(String digests) {
+        return new DigestTally(
+                7,
+                IntStream.range(0, digests.length())
+                        .mapToObj(i -> new Answer(
+                                new Member((char) ('a' + i) + "-1", new ServerAddress("host", i + 1)),
+                                digests.substring(i, i + 1).replace("-", ""),
+                                ""))
+                        .toList());
+    }
+
+    private static Set<String> peers(String names) {
+        return names.chars().mapToObj(name -> (char) name + "-1").collect(Collectors.toSet());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "xxx, ''",
+        "xx-, ''",
+        "x--, ''",
+        "---, ''",
+        "yxx, a",
+        "xy-, ab",
+        "xyz, abc",
+        "xxyy, abcd",
+        "xxy--, abc",
+        "xyxyx, bd"
+    })
+    void onlyTwoDigestsAreADifference_andNoNodeIsPreferred(String digests, String alarms) {
+        DigestTally tally = tally(digests);
+        assertThat(tally.alarmsAfter(Set.of())).isEqualTo(peers(alarms));
+        assertThat(tally.isAllEqual()).isEqualTo(digests.equals("xxx"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"c, xx-, c", "c, xxx, ''", "ab, x-x, b", "ab, xx---, ab", "a, x--, a", "d, xx-, ''"})
+    void anAlarmEndsOnlyWhenItsNodeAgreesWithAMajorityOrHasLeft(String before, String digests, String after) {
+        assertThat(tally(digests).alarmsAfter(peers(before))).isEqualTo(peers(after));
+    }
+}

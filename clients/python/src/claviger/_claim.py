@@ -1,0 +1,59 @@
+"""The part of a request that its caller sees."""
+
+from __future__ import annotations
+
+import abc
+from collections.abc import Callable
+from typing import Protocol
+
+from ._loss import Validity
+from ._pending import Pending
+from ._process import Share
+
+
+class Epilogue(Protocol):
+    """Writes that need the lock. A worker makes them before the release, whatever happens to the caller."""
+
+    @property
+    def is_due(self) -> bool:
+        """Whether they must be made even if the client closes."""
+
+    def finish(self) -> None: ...
+
+
+def _always() -> bool:
+    return True
+
+
+class Claim(abc.ABC):
+    """A request for a lock or for an item of a pool. Its methods are jobs: a caller submits them, in any order."""
+
+    name: str
+    token: int
+    validity: Validity
+    """Like the token, it exists once the request is granted."""
+
+    def __init__(self, share: Share) -> None:
+        self.share = share
+        self.workers = share.workers
+        self.submit = share.workers.submit
+        self.decided: Pending[None] = Pending(share.workers)
+        """Is set when the lock is held, or with the reason why it will not be."""
+        self.ended: Pending[None] = Pending(share.workers)
+        """Is set when the server has confirmed the end, or the client has given that up."""
+        self.epilogue: Epilogue | None = None
+        self.is_reachable: Callable[[], bool] = _always
+        """Returns whether the application can still release the lock."""
+        self.is_released = False
+        """Whether the application has done so."""
+
+    @abc.abstractmethod
+    def start(self) -> None: ...
+
+    @abc.abstractmethod
+    def end(self, unused: bool = False) -> None:
+        """Releases or withdraws the request. Further calls do nothing."""
+
+    def withdraw(self) -> None:
+        """Ends a request whose grant has never reached its caller, so that its minimum time does not count (S15)."""
+        self.end(True)

@@ -1,0 +1,128 @@
+"""Keeps a grant: renews it, watches for its revocation, and announces its loss. It never acquires (H4)."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Callable
+
+from ._answer import Answer, Call
+from ._background import Timer
+from ._claim import Claim
+from ._clock import Instant
+from ._errors import UnavailableError
+from ._loss import Validity
+from ._transport import ANSWER_TIMEOUT
+
+_MAX_RENEWAL_INTERVAL = 20.0
+# A lock that is released within this time needs no second connection.
+_FIRST_CHECK = 0.05
+# Timers can stand still while a machine is suspended, so the wall clock is read at least this often.
+_CHECK_INTERVAL = 0.5
+_RETRY_PAUSE = 0.1
+
+
+class Renewals:
+    """The checks of one grant. They never wait for the network, and start the calls that do. Only for workers."""
+
+    def __init__(
+        self, claim: Claim, call: Callable[[str, str, float], Call], ttl: float, sent: Instant, seconds: float
+    ) -> None:
+        self.validity = Validity(claim.workers, claim.name, sent, seconds, self._trouble)
+        self._claim = claim
+        self._call = call
+        self._ttl = ttl
+        self._interval = min(ttl / 3, _MAX_RENEWAL_INTERVAL)
+        self._timer: Timer
+        self._is_renewing = self._is_watching = self._has_warned = False
+        self._refusal = ""
+
+    def start(self) -> None:
+        self._timer = self._claim.workers.after(_FIRST_CHECK, self._check)
+
+    def stop(self) -> bool:
+        """Returns whether the grant was valid until now."""
+        self._timer.cancel()
+        was_held = self.validity.release()
+        if not was_held:
+            self.validity.announce()
+        return was_held
+
+    def _check(self) -> None:
+        left, share = self.validity.remaining(), self._claim.share
+        if left == 0:
+            self.validity.announce()
+            return
+        until_renewal = left - (0.98 * self._ttl - self._interval)
+        pause = until_renewal if until_renewal > 0.01 else max(_RETRY_PAUSE, self._interval / 4)
+        self._timer = share.workers.after(min(left, pause, _CHECK_INTERVAL), self._check)
+        if until_renewal <= 0.01 and not self._is_renewing:
+            self._is_renewing = True
+            share.renewals.submit(self._renew)
+        if not self._is_watching and not share.transport.lacks_files:
+            # Without a free place in the lane, the next renewal shows a revocation.
+            self._is_watching = True
+            if not share.watches.offer(self._watch):
+                self._is_watching = False
+        if not self._has_warned and not self._claim.is_reachable():
+            self._has_warned = True
+            share.workers.warn(
+                "the lock %r was not released, and nothing refers to its lease. It stays taken until the client is"
+                " closed or the process exits. Use 'with', or keep the lease and release it",
+                self._claim.name,
+            )
+
+    def _renew(self) -> None:
+        try:
+            if (left := self.validity.remaining()) > 0:
+                answer = self._ask(self._call("POST", "/renew", 0), left)
+                seconds = valid_seconds(answer, self._ttl)
+                if seconds is not None and answer.fields.get("token") == self._claim.token:
+                    self.validity.extend(answer.sent, seconds)
+                    self._refusal = ""
+                else:
+                    self._refusal = f"The server has refused it: {answer.reason}"
+        except UnavailableError:
+            pass
+        finally:
+            self._is_renewing = False
+
+    def _watch(self) -> None:
+        try:
+            with contextlib.suppress(UnavailableError):
+                wait = round(self._interval, 3)
+                self._ask(self._call("GET", f"?wait={wait}", wait), 0)
+        finally:
+            self._is_watching = False
+
+    def _ask(self, call: Call, within: float) -> Answer:
+        """Makes a call about the grant, and notes a loss that the answer shows."""
+        answer = self._claim.share.transport.send(
+            f"cannot renew the lock {self._claim.name!r}",
+            lambda: call,
+            within,
+            answer_timeout=min(ANSWER_TIMEOUT, self._ttl / 6),
+            needed=lambda: self.validity.remaining() > 0,
+        )
+        if answer.status == 410:
+            self.validity.lose(cause_of_loss(answer))
+        elif answer.status == 200 and answer.fields.get("token", self._claim.token) != self._claim.token:
+            self.validity.lose("the server has ended it, and has granted it anew")
+        self.validity.announce()
+        return answer
+
+    def _trouble(self) -> str:
+        outage = self._claim.share.transport.outage
+        return self._refusal if outage is None else outage.cause[0].upper() + outage.cause[1:]
+
+
+def valid_seconds(answer: Answer, ttl: float) -> float | None:
+    seconds = answer.fields.get("valid_seconds")
+    if answer.status == 200 and isinstance(seconds, (int, float)) and math.isfinite(seconds):
+        return min(seconds, ttl)
+    return None
+
+
+def cause_of_loss(answer: Answer) -> str:
+    # The server's message asks for a DELETE, which this client sends by itself.
+    return "an administrator has revoked it" if answer.text("code") == "revoked" else answer.reason

@@ -1,0 +1,120 @@
+"""A server in memory, for the tests of an application. It needs neither Java nor a socket.
+
+    server = claviger.testing.MemoryServer()
+    client = server.connect()
+
+pytest finds the fixtures `claviger_server` and `claviger_client` by itself.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+
+from . import _arguments, _settings, _url
+from ._client import Client
+from ._connections import Network
+from ._lease import Lease
+from ._memory import Memory
+from ._process import RELEASE_TIMEOUT, Shares
+from ._request import Request
+
+__all__ = ["MemoryServer"]
+
+
+class _MemoryShares(Shares):
+    def __init__(self, memory: Memory, label: str | None) -> None:
+        servers = (_url.Server("memory", 0),)
+        super().__init__(
+            _settings.Settings(servers, None, None, label, _settings.CONNECT_TIMEOUT, _settings.RECONNECT_TIMEOUT)
+        )
+        self._memory = memory
+        self.skipped = lambda: memory.skipped
+
+    def network(self) -> Network:
+        return self._memory
+
+    def requests(self) -> list[Request]:
+        shares = [share for workers, share in self._by_workers.copy().items() if not workers.inherited]
+        return [member for share in shares for member in share.members.copy() if isinstance(member, Request)]
+
+
+class MemoryServer:
+    """Locks, pools, records and jobs that the clients of one process share. Thread-safe.
+
+    It has no roles and no limits, and a forked child gets a copy of its own. As a context manager, it closes its clients.
+    """
+
+    def __init__(self) -> None:
+        self._memory = Memory()
+        self._shares: list[_MemoryShares] = []
+
+    def connect(self, *, label: str | None = None) -> Client:
+        """Returns a new client. Each one stands for a process of the application."""
+        checked = None if label is None else _arguments.text("label", label, _settings.MAX_LABEL_LENGTH)
+        shares = _MemoryShares(self._memory, checked)
+        self._shares.append(shares)
+        return Client(shares)
+
+    def advance(self, seconds: _arguments.Duration) -> None:
+        """Moves the clock forward, which also runs by itself.
+
+        That ends the `ttl` of records, `at_least`, the `timeout` of waiting calls, and the periods of `once_per`. Held
+        locks stay held, because their clients renew them.
+        """
+        self._memory.advance(_arguments.seconds("seconds", seconds))
+        for request in self._requests():
+            request.submit(request.check_deadline)
+
+    def lose(self, lock: str | Lease) -> None:
+        """Takes a lock from all its holders, or ends one lease, as after a long pause. The lock is free at once.
+
+        The callbacks of `on_lost` run in this thread. Raises ValueError if the lock is not held.
+        """
+        name = lock.name if isinstance(lock, Lease) else _arguments.text("lock", lock, _arguments.MAX_NAME_LENGTH)
+        tokens = [token for token in self._memory.holders(name) if not isinstance(lock, Lease) or token == lock.token]
+        if not tokens:
+            raise ValueError(f"cannot lose the lock {name!r}, because it is not held")
+        for request in self._requests():
+            if request.name == name and getattr(request, "token", None) in tokens:
+                request.validity.lose_in_this_thread("the test has taken it away")
+        self._memory.revoke(name, tokens)
+
+    def is_held(self, name: str) -> bool:
+        """Returns whether a client holds the lock."""
+        return bool(self._memory.holders(name))
+
+    def waiters(self, name: str) -> int:
+        """Returns the number of requests in the lock's queue. A client has at most 64 there."""
+        return self._memory.waiters(name)
+
+    def close(self) -> None:
+        """Closes all clients."""
+        for closing in [shares.close() for shares in self._shares]:
+            if closing is not None:
+                closing.wait(RELEASE_TIMEOUT)
+
+    def __enter__(self) -> MemoryServer:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _requests(self) -> list[Request]:
+        return [request for shares in self._shares for request in shares.requests()]
+
+
+def _claviger_server() -> Iterator[MemoryServer]:
+    """A new claviger.testing.MemoryServer."""
+    with MemoryServer() as server:
+        yield server
+
+
+def _claviger_client(claviger_server: MemoryServer) -> Client:
+    """A client of the fixture claviger_server."""
+    return claviger_server.connect()
+
+
+if "pytest" in sys.modules:
+    claviger_server = sys.modules["pytest"].fixture(_claviger_server, name="claviger_server")
+    claviger_client = sys.modules["pytest"].fixture(_claviger_client, name="claviger_client")

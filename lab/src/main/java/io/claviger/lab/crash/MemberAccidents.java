@@ -1,0 +1,121 @@
+package io.claviger.lab.crash;
+
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteConfig;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Changes the members of a cluster, as the manual says. Each method returns a description. */
+final class MemberAccidents {
+    private static final int LEAST_NODES = 3;
+
+    private MemberAccidents() {}
+
+    static String replaceDisk(Round round) throws IOException, InterruptedException {
+        Node node = round.victim();
+        round.kill(node);
+        node.files().deleteData();
+        return "kill -9 of " + node + ", let in with an empty data directory" + letIn(round, node, true);
+    }
+
+    /** Adds a node and removes another one, in either order. */
+    static String exchange(Round round) throws IOException, InterruptedException {
+        int size = round.server().members().size();
+        if (size == Setup.MAX_NODES || (size > LEAST_NODES && round.random().nextBoolean())) {
+            return remove(round) + ", " + add(round);
+        }
+        return add(round) + ", " + remove(round);
+    }
+
+    private static String add(Round round) throws IOException, InterruptedException {
+        Node node = round.server().enlist();
+        node.install(round.server().setup().program());
+        return "added " + node + letIn(round, node, false);
+    }
+
+    private static String remove(Round round) throws IOException, InterruptedException {
+        CrashServer server = round.server();
+        server.awaitAll();
+        Node node = round.victim();
+        if (round.random().nextBoolean()) {
+            round.kill(node);
+        }
+        round.patience().run("the removal of " + node, () -> {
+            if (node.isStarted() && node.equals(server.awaitLeader())) {
+                node.terminate();
+            }
+            if (server.ask(RemoteAdmin::nodes).stream()
+                    .anyMatch(row -> row.name().equals(node.name()))) {
+                round.stir();
+                server.ask(admin -> admin.remove(node.name()));
+            }
+        });
+        String state = node.isStarted() ? " while it ran" : " while it was down";
+        server.retire(node);
+        return "removed " + node + state;
+    }
+
+    /** Starts a node with an empty directory, and makes it a member. In some rounds, the leader fails meanwhile. */
+    private static String letIn(Round round, Node node, boolean isKnown) throws IOException, InterruptedException {
+        CrashServer server = round.server();
+        server.start(node);
+        String interruption = "";
+        if (server.setup().diskLibrary().isPresent() && round.random().nextBoolean()) {
+            interruption = interruptLetIn(round, node, isKnown);
+        }
+        round.patience().run(node + " as a member", () -> {
+            List<RemoteAdmin.Node> known = server.ask(RemoteAdmin::nodes);
+            if (!CrashServer.takesPart(node, known)) {
+                round.stir();
+                server.ask(admin -> admin.letIn(node.name(), address(node, isKnown, known)));
+            }
+        });
+        return interruption;
+    }
+
+    /** Returns the address for {@code cluster add}, or none for {@code cluster replace} if the cluster knows the right one. */
+    private static String address(Node node, boolean isKnown, List<RemoteAdmin.Node> known) {
+        return isKnown && known.stream().anyMatch(row -> row.address().equals(node.address())) ? "" : node.address();
+    }
+
+    private static String interruptLetIn(Round round, Node node, boolean isKnown)
+            throws IOException, InterruptedException {
+        CrashServer server = round.server();
+        Node leader = server.awaitLeader();
+        round.dropLog(leader);
+        round.patience()
+                .run("the start of " + node, () -> server.connectText(node).close());
+        SnapshotAccidents.Step.CREATE.hold(node);
+        CompletableFuture<Void> change = CompletableFuture.runAsync(
+                () -> {
+                    try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
+                        admin.letIn(node.name(), address(node, isKnown, admin.nodes()));
+                    }
+                },
+                task -> new Thread(task, "change of members").start());
+        boolean isHeld = round.patience()
+                        .hope(20_000, () -> change.isDone() || node.disk().hasCaught())
+                && !change.isDone();
+        if (isHeld) {
+            round.kill(leader);
+            server.start();
+        }
+        node.disk().repair();
+        round.patience().await("the end of an interrupted change of the members", change::isDone);
+        return isHeld ? " after kill -9 of the leader during its download" : "";
+    }
+
+    /** Gives one node another address, or all at once. */
+    static String move(Round round) throws IOException, InterruptedException {
+        CrashServer server = round.server();
+        List<Node> nodes = round.random().nextInt(4) == 0 ? server.members() : List.of(round.victim());
+        for (Node node : nodes) {
+            round.stir();
+            node.terminate();
+            server.move(node);
+        }
+        server.start();
+        return "new addresses for " + nodes;
+    }
+}

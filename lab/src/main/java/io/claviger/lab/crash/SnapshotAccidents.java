@@ -1,0 +1,246 @@
+package io.claviger.lab.crash;
+
+import io.claviger.lab.crash.FaultyDisk.Call;
+import io.claviger.lab.crash.FaultyDisk.Errno;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Interrupts a node at one step of making, sending, storing or loading a snapshot. Such a step takes milliseconds, so the disk
+ * holds the node there until the interruption has happened.
+ */
+final class SnapshotAccidents {
+    /** An election can end an attempt before it reaches its step. */
+    private static final int ATTEMPTS = 8;
+
+    private static final long REACH_MILLIS = 12_000;
+
+    /** The work of a node. With SEND, the step is the leader's, and the node is the follower that waits for it. */
+    private enum Work {
+        MAKE,
+        SEND,
+        RECEIVE
+    }
+
+    /** The calls for a snapshot. A node reads the previous snapshot to make one, and a received one to load it. */
+    enum Step {
+        CREATE(Call.CREATE, "temp/state"),
+        WRITE(Call.WRITE, "temp/state"),
+        SYNC(Call.SYNC, "temp/state"),
+        DESCRIBE(Call.CREATE, "temp/__raft_snapshot_meta*"),
+        RENAME(Call.RENAME, "temp"),
+        SYNC_RENAME(Call.SYNC, ""),
+        DELETE_PREVIOUS(Call.DELETE, "snapshot_*/state"),
+        READ(Call.OPEN, "snapshot_*/state");
+
+        private final Call call;
+        private final String file;
+
+        Step(Call call, String file) {
+            this.call = call;
+            this.file = file;
+        }
+
+        /** Holds a node at this step, and lets it leave the step at which it was held. */
+        void hold(Node node) {
+            node.disk().trap(call, "*/jraft/snapshot" + (file.isEmpty() ? "" : "/" + file));
+        }
+
+        private boolean needsSpace() {
+            return this != SYNC_RENAME && this != DELETE_PREVIOUS && this != READ;
+        }
+    }
+
+    private enum Interruption {
+        KILL,
+        KILL_LEADER,
+        FREEZE_LEADER,
+        HANGING_DISK,
+        FULL_DISK,
+        FAILING_DISK
+    }
+
+    private record Case(Work work, Step step, Interruption interruption) {
+        @Override
+        public String toString() {
+            return (interruption + " at " + work + "/" + step).toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final Deck<Case> downloads;
+    private final Deck<Case> others;
+
+    SnapshotAccidents(long seed) {
+        downloads = new Deck<>(cases(Work.RECEIVE, List.of(Step.values())), seed);
+        List<Case> rest = cases(Work.MAKE, List.of(Step.values()));
+        rest.addAll(cases(Work.SEND, List.of(Step.READ)));
+        others = new Deck<>(rest, seed);
+    }
+
+    private static List<Case> cases(Work work, List<Step> steps) {
+        List<Case> cases = new ArrayList<>();
+        for (Step step : steps) {
+            for (Interruption interruption : Interruption.values()) {
+                if (interruption != Interruption.FULL_DISK || step.needsSpace()) {
+                    cases.add(new Case(work, step, interruption));
+                }
+            }
+        }
+        return cases;
+    }
+
+    /** Interrupts three snapshots. The states are compared in between, because the next download would hide a difference. */
+    String interrupt(Round round) throws IOException, InterruptedException {
+        List<String> done = new ArrayList<>();
+        for (Case next : List.of(others.next(), downloads.next(), downloads.next())) {
+            if (!done.isEmpty()) {
+                round.server().awaitAll();
+                NodeStates.compare(round.server(), round.load()::violation);
+            }
+            if (round.load().hasViolation()) {
+                break;
+            }
+            done.add(next + " of " + happen(round, next));
+        }
+        return "snapshots: " + String.join(", ", done);
+    }
+
+    private static Node happen(Round round, Case accident) throws IOException, InterruptedException {
+        CrashServer server = round.server();
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            Node leader = server.awaitAll();
+            Node node = accident.work() == Work.MAKE ? round.victim() : round.otherThan(leader);
+            if (node.files().snapshotIndex() == 0) {
+                round.causeSnapshot(node);
+            }
+            server.note(accident + " of " + node);
+            boolean isHeld = accident.work() == Work.MAKE
+                    ? holdMaker(round, node, accident.step())
+                    : holdTransfer(round, leader, node, accident);
+            if (isHeld) {
+                strike(round, leader, node, accident);
+            }
+            server.members().forEach(member -> member.disk().repair());
+            server.start();
+            if (isHeld) {
+                return node;
+            }
+        }
+        throw new IOException("no node has reached the step of " + accident);
+    }
+
+    private static boolean holdMaker(Round round, Node node, Step step) throws IOException, InterruptedException {
+        step.hold(node);
+        round.fillLog(node);
+        return isCaught(round, node);
+    }
+
+    private static boolean holdTransfer(Round round, Node leader, Node node, Case accident)
+            throws IOException, InterruptedException {
+        if (round.random().nextInt(4) > 0) {
+            // The other followers keep their logs. So a new leader sends entries instead of its snapshot.
+            round.server().members().stream()
+                    .filter(other -> !other.equals(leader) && !other.equals(node))
+                    .forEach(Step.CREATE::hold);
+        }
+        node.freeze();
+        round.stir();
+        round.dropLog(leader);
+        Step.CREATE.hold(node);
+        node.thaw();
+        if (!isDownloading(round, node)) {
+            return false;
+        }
+        if (accident.work() == Work.SEND) {
+            accident.step().hold(leader);
+            node.disk().repair();
+            return isCaught(round, leader);
+        }
+        if (accident.step() != Step.CREATE) {
+            accident.step().hold(node);
+        }
+        return isCaught(round, node);
+    }
+
+    /** Waits until a node that is held at {@link Step#CREATE} begins a download. Lets its own snapshots pass. */
+    static boolean isDownloading(Round round, Node node) throws IOException, InterruptedException {
+        return round.patience().hope(REACH_MILLIS, () -> {
+            if (!node.disk().hasCaught()) {
+                return false;
+            }
+            boolean isDownload = node.files().isNextSnapshotDescribed();
+            if (!isDownload) {
+                Step.CREATE.hold(node);
+            }
+            return isDownload;
+        });
+    }
+
+    private static boolean isCaught(Round round, Node node) throws IOException, InterruptedException {
+        return round.patience().hope(REACH_MILLIS, node.disk()::hasCaught);
+    }
+
+    private static void strike(Round round, Node leader, Node node, Case accident)
+            throws IOException, InterruptedException {
+        Node held = accident.work() == Work.SEND ? leader : node;
+        round.server().note("the step is reached");
+        // The node catches up in several steps, between which it may make a snapshot.
+        node.disk().slowDown(20 + round.random().nextInt(80));
+        switch (accident.interruption()) {
+            case KILL -> round.kill(node);
+            case KILL_LEADER -> {
+                round.kill(leader);
+                round.allowElection();
+            }
+            case FREEZE_LEADER -> {
+                round.freeze(leader);
+                round.allowElection();
+                round.thaw(leader);
+            }
+            case HANGING_DISK -> Thread.sleep(ProcessAccidents.millis(round));
+            case FULL_DISK -> fail(round, held, Errno.ENOSPC);
+            case FAILING_DISK -> {
+                round.server().allowEnding(held);
+                fail(round, held, Errno.EIO);
+            }
+        }
+    }
+
+    private static void fail(Round round, Node node, Errno error) throws InterruptedException {
+        node.disk().fail(error);
+        Thread.sleep(100L + round.random().nextInt(1_000));
+    }
+
+    // ------------------------------------------------------------------------------------------ damage
+
+    /** Changes a byte in the leader's snapshot, when a follower needs it. All nodes must get a sound snapshot by themselves. */
+    static String damage(Round round) throws IOException, InterruptedException {
+        Node leader = round.server().awaitAll();
+        Node follower = round.otherThan(leader);
+        follower.freeze();
+        round.stir();
+        round.dropLog(leader);
+        long index = round.patience().get("a snapshot of " + leader, () -> changeByte(round, leader));
+        round.server().note("snapshot " + index + " of " + leader + " is damaged");
+        follower.thaw();
+        round.awaitGrant("damaged");
+        round.fillLog(follower);
+        round.patience()
+                .await("a sound snapshot of " + leader, () -> leader.files().snapshotIndex() > index);
+        return "a damaged snapshot of the leader, " + leader + ", which " + follower + " needed";
+    }
+
+    private static long changeByte(Round round, Node node) throws IOException {
+        long index = node.files().snapshotIndex();
+        Path file = node.files().snapshot(index);
+        byte[] content = Files.readAllBytes(file);
+        content[(int) (round.random().nextDouble() * content.length)] ^= 1;
+        Files.write(file, content, StandardOpenOption.WRITE);
+        return index;
+    }
+}
