@@ -45,6 +45,8 @@
     <maven.test.skip>false</maven.test.skip>
     <!-- The factor for the number of tries of random tests, see Effort in claviger-testkit. -->
     <claviger.effort>1</claviger.effort>
+    <!-- For each test, and each method that runs before or after one. -->
+    <test.timeout>5 m</test.timeout>
     <!-- Tests with this tag run with the profile of the same name only. -->
     <excludedGroups>full</excludedGroups>
 
@@ -55,7 +57,7 @@
     <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
     <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
     <errorprone.options>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF</errorprone.options>
-    <!-- Tests are many, and these checks take half of the time of compilation: -Pfull does them. -->
+    <!-- Tests are many, and these checks take half of the time of compilation: -Pfull and CI do them. -->
     <errorprone.options.of.tests>-Xlint:all,-processing,-serial</errorprone.options.of.tests>
     <curator.version>5.9.0</curator.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -366,66 +368,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
-        <executions>
-          <execution>
-            <id>gates</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <requireJavaVersion>
-                  <version>[17,)</version>
-                </requireJavaVersion>
-                <requireMavenVersion>
-                  <version>[3.8,)</version>
-                </requireMavenVersion>
-                <dependencyConvergence/>
-                <bannedDependencies>
-                  <message>Claviger does not use the storage and the transport of JRaft: see docs/decisions.md.</message>
-                  <excludes>
-                    <exclude>com.alipay.sofa*</exclude>
-                    <exclude>org.rocksdb</exclude>
-                  </excludes>
-                  <includes>
-                    <include>com.alipay.sofa:jraft-core:[1.4.1,)</include>
-                  </includes>
-                </bannedDependencies>
-                <banDuplicatePomDependencyVersions/>
-                <requirePluginVersions>
-                  <unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList>
-                </requirePluginVersions>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <configuration>
-          <java>
-            <palantirJavaFormat>
-              <version>${palantir.version}</version>
-            </palantirJavaFormat>
-            <removeUnusedImports/>
-            <endWithNewline/>
-          </java>
-          <lineEndings>UNIX</lineEndings>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>validate</phase>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.1</version>
         <configuration>
@@ -476,7 +418,7 @@
         <configuration>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${test.jvms}</forkCount>
-          <!-- A test that hangs must not keep the build waiting for ever. -->
+          <!-- For what hangs outside a test, such as a static initializer. -->
           <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
           <!-- The tests of AWS settings make their own. -->
           <excludedEnvironmentVariables>
@@ -492,6 +434,13 @@
           <systemPropertyVariables>
             <claviger.root>${rootFolder}</claviger.root>
             <claviger.effort>${claviger.effort}</claviger.effort>
+            <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
+            <!-- An interrupt would not end a test that reads from a socket or joins a future. -->
+            <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>
+            <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+            <!-- With the extension of claviger-testkit, an assertion that fails in another thread fails the test. -->
+            <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+            <junit.jupiter.claviger.threads.enabled>true</junit.jupiter.claviger.threads.enabled>
             <!-- Each client and server with a certificate encrypts its key in memory, by default with 10,000 rounds. -->
             <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
           </systemPropertyVariables>
@@ -502,9 +451,140 @@
 
   <profiles>
     <profile>
+      <!-- In a profile, since Maven downloads a plug-in even if it is skipped. -->
+      <id>checks</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.7.0</version>
+            <executions>
+              <execution>
+                <id>gates</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireJavaVersion>
+                      <version>[17,)</version>
+                    </requireJavaVersion>
+                    <requireMavenVersion>
+                      <version>[3.8,)</version>
+                    </requireMavenVersion>
+                    <dependencyConvergence/>
+                    <bannedDependencies>
+                      <message>Claviger does not use the storage and the transport of JRaft: see docs/decisions.md.</message>
+                      <excludes>
+                        <exclude>com.alipay.sofa*</exclude>
+                        <exclude>org.rocksdb</exclude>
+                      </excludes>
+                      <includes>
+                        <include>com.alipay.sofa:jraft-core:[1.4.1,)</include>
+                      </includes>
+                    </bannedDependencies>
+                    <banDuplicatePomDependencyVersions/>
+                    <requirePluginVersions>
+                      <unCheckedPluginList>org.apache.maven.plugins:maven-site-plugin</unCheckedPluginList>
+                    </requirePluginVersions>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <configuration>
+              <java>
+                <palantirJavaFormat>
+                  <version>${palantir.version}</version>
+                </palantirJavaFormat>
+                <removeUnusedImports/>
+                <endWithNewline/>
+              </java>
+              <lineEndings>UNIX</lineEndings>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>validate</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- How ./claviger builds: no checks, no tests, and no class-data archives. -->
+      <id>quick</id>
+      <activation>
+        <property>
+          <name>quick</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+      <build>
+        <!-- Apart from the usual classes. Otherwise "mvn verify" would find them up to date, and Error Prone would not run. -->
+        <directory>${project.basedir}/target/quick</directory>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <proc>none</proc>
+              <compilerArgs combine.self="override">
+                <arg>-XDstringConcat=inline</arg>
+              </compilerArgs>
+              <annotationProcessorPaths combine.self="override"/>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- CI compiles the tests once, for "mvn verify" and for -Pfull. -->
+      <id>ci</id>
+      <activation>
+        <property>
+          <name>env.CI</name>
+        </property>
+      </activation>
+      <properties>
+        <errorprone.options.of.tests>${errorprone.options}</errorprone.options.of.tests>
+      </properties>
+    </profile>
+    <profile>
       <id>full</id>
       <properties>
         <claviger.effort>5</claviger.effort>
+        <test.timeout>20 m</test.timeout>
         <errorprone.options.of.tests>${errorprone.options}</errorprone.options.of.tests>
         <excludedGroups/>
         <test.jvms>2</test.jvms>

@@ -131,19 +131,13 @@
 
   <properties>
     <module.name>io.claviger.cli</module.name>
-    <distribution>${project.build.directory}/claviger-dist</distribution>
+    <distribution>${project.basedir}/target/claviger-dist</distribution>
     <buildStarted>${maven.build.timestamp}</buildStarted>
     <!-- This module is the last to end, so it has the machine to itself. -->
     <test.jvms>3</test.jvms>
   </properties>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-        <filtering>true</filtering>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

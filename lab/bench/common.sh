@@ -40,6 +40,7 @@ build_distribution() {
   fi
   ./claviger --version >/dev/null
   DIST=claviger-cli/target/claviger-dist
+  $DIST/lib/make-archive --if-missing
 }
 
 # Starts a server on a free port and sets TEXT_PORT and SERVER_PID. CLAVIGER_JAVA_OPTS go to its JVM.

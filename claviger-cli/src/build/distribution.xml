@@ -10,13 +10,21 @@
   </union>
 
   <fileset id="sources" dir="src" includes="dist/**,build/**"/>
-  <fileset id="outputs" dir="${distribution}" excludes=".built" erroronmissingdir="false"/>
+  <fileset id="outputs" dir="${distribution}" excludes=".built,lib/commit,lib/*.jsa*,lib/*.aot*/**,lib/linked/**"
+           erroronmissingdir="false"/>
 
-  <!-- The build writes this file last. -->
+  <!-- Of the outputs, the build writes this file last. -->
   <property name="completion" value="${distribution}/share/claviger-completion.bash"/>
+  <property name="archives.for" value="${distribution}/lib/claviger.jsa.for"/>
 
   <!-- The CDS archives take half a minute, so a distribution stays while its inputs and its files are the same. -->
   <target name="compare">
+    <!-- Waits for archives that the launcher is making in the background. -->
+    <exec executable="sh">
+      <arg value="-c"/>
+      <arg value='[ ! -f "$0" ] || ! command -v flock >/dev/null || flock "$0" true'/>
+      <arg value="${distribution}/lib/make-archive"/>
+    </exec>
     <!-- A checksum, because another jar with an older time would go unnoticed.
          One file, because Ant would write a checksum beside each of several. -->
     <concat destfile="${project.build.directory}/inputs" binary="true">
@@ -30,7 +38,7 @@
               value="${checksum} ${toString:sources} ${java.runtime.version} ${java.home} ${distribution}"/>
     <condition property="unchanged">
       <and>
-        <available file="${distribution}/lib/claviger.jsa.for"/>
+        <available file="${distribution}/.built"/>
         <resourcecontains resource="${distribution}/.built" substring="${inputs} [${toString:outputs}]"/>
         <uptodate targetfile="${completion}">
           <srcresources>
@@ -62,17 +70,37 @@
     <symlink link="${distribution}/bin/lynk" resource="claviger"/>
     <symlink link="${distribution}/bin/ldlm-server" resource="claviger"/>
     <symlink link="${distribution}/bin/ldlm-lock" resource="claviger"/>
-    <exec executable="${distribution}/lib/make-archive" failonerror="true">
-      <env key="JAVA_HOME" value="${java.home}"/>
-    </exec>
     <mkdir dir="${distribution}/share"/>
     <exec executable="${distribution}/bin/claviger" output="${completion}" logError="true" failonerror="true">
       <env key="JAVA_HOME" value="${java.home}"/>
       <arg value="completion"/>
     </exec>
+    <!-- As in a new package: the first start makes the archives in the background, unless this build does. -->
+    <echo file="${archives.for}" message="nothing${line.separator}"/>
+    <!-- Older builds have the version in their name. A pattern in somebody's PATH would find them too. -->
+    <exec executable="sh" dir="${distribution}/..">
+      <arg value="-c"/>
+      <arg value="rm -rf claviger-[0-9]*/"/>
+    </exec>
   </target>
 
-  <target name="distribution" depends="compare,files">
+  <target name="archives" unless="quick">
+    <exec executable="${distribution}/lib/make-archive" failonerror="true">
+      <env key="JAVA_HOME" value="${java.home}"/>
+      <arg value="--if-missing"/>
+    </exec>
+  </target>
+
+  <!-- Empty without Git, and for sources that were unpacked within the checkout of another project. -->
+  <target name="commit">
+    <exec executable="git" dir="${rootFolder}" outputproperty="commit" errorproperty="git.error" failifexecutionfails="false">
+      <arg line="--git-dir=.git describe --always --dirty --abbrev=8 --exclude=*"/>
+    </exec>
+    <property name="commit" value=""/>
+    <echo file="${distribution}/lib/commit" message="${commit}${line.separator}"/>
+  </target>
+
+  <target name="distribution" depends="compare,files,commit,archives">
     <echo file="${distribution}/.built" message="${inputs} [${toString:outputs}]"/>
     <!-- ./claviger compares the sources with this time. -->
     <touch file="${distribution}/.built" datetime="${buildStarted}" pattern="yyyy-MM-dd'T'HH:mm:ssX"/>
