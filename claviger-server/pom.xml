@@ -122,7 +122,7 @@
   <build>
     <resources>
       <resource>
-        <!-- Where the server learns its own version. -->
+        <!-- The descriptions of the HTTP APIs have the version. -->
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <excludes>

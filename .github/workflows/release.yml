@@ -1,4 +1,4 @@
-# Builds the packages of a tag such as v0.1.0, tests them, and drafts a release with them.
+# Builds the packages of a tag such as v1.2.3, tests them, and drafts a release with them.
 name: release
 on:
   push:
@@ -21,7 +21,7 @@ jobs:
 
       - name: The tag is the version, and the owner has filled the placeholders
         run: |
-          [ "v$(sed -n 's|.*<version>\(.*\)</version>.*|\1|p' pom.xml | head -n 1)" = "$GITHUB_REF_NAME" ]
+          [ "v$(deploy/set-version --check)" = "$GITHUB_REF_NAME" ]
           ! grep -nE 'OWNER|REPOSITORY_URL' SECURITY.md claviger-bom/pom.xml clients/python/README.md
 
       - name: Rehearse the release, and build and test the packages

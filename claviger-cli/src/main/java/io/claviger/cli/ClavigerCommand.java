@@ -29,7 +29,7 @@ import io.claviger.cli.options.StrayWords;
 import io.claviger.cli.options.Urls;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.output.Version;
+import io.claviger.wire.Version;
 import io.claviger.cli.run.HoldCommand;
 import io.claviger.cli.run.RunCommand;
 import io.claviger.cli.schema.SchemaCommand;
@@ -181,7 +181,7 @@ final class ClavigerCommand extends GroupCommand {
                     .description("print this help")
                     .build());
         }
-        command.versionProvider(() -> new String[] {"claviger " + Version.current()});
+        command.versionProvider(() -> new String[] {"claviger " + Version.text(Version.number(), Version.commit())});
         command.subcommands().values().forEach(sub -> complete(sub.getCommandSpec(), rules));
     }
 

@@ -4,7 +4,7 @@ import io.claviger.cli.ldlm.LdlmLock;
 import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.Lynk;
 import io.claviger.cli.output.QuietLogs;
-import io.claviger.cli.output.Version;
+import io.claviger.cli.output.ProgramName;
 import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.NetworkSettings;
 import io.claviger.cli.process.Supervisor;
@@ -14,7 +14,7 @@ import io.claviger.cli.tcpnetlock.TnlDo;
 
 /**
  * Starts the programs of the distribution. The launcher passes the name that it was called by in the system property
- * {@value Version#NAME_PROPERTY}. This name selects the program.
+ * {@value ProgramName#PROPERTY}. This name selects the program.
  *
  * <p>Only the classes of the selected program are loaded. Scripts call {@code tcpnetlock_do} for each command, so it
  * must start quickly, without picocli, Netty or logging. The same applies to {@code ldlm-lock}.
@@ -26,7 +26,7 @@ public final class Main {
     public static void main(String[] args) {
         Supervisor.connect(args);
         NetworkSettings.apply();
-        switch (System.getProperty(Version.NAME_PROPERTY, "claviger")) {
+        switch (System.getProperty(ProgramName.PROPERTY, "claviger")) {
             case "tcpnetlock_do" -> {
                 useServicesOfTheJdkOnly();
                 TnlDo.main(args);

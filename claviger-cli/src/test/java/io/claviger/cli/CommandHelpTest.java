@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.output.Version;
+import io.claviger.wire.Version;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +63,7 @@ class CommandHelpTest {
     @ParameterizedTest
     @MethodSource("commands")
     void everyCommandPrintsTheVersion(String command) throws Exception {
-        String line = "claviger " + Version.current() + "\n";
+        String line = "claviger " + Version.number() + "\n";
         assertThat(help(command, "--version")).isEqualTo(line);
         assertThat(help(command, "-V")).isEqualTo(line);
     }
@@ -79,7 +79,7 @@ class CommandHelpTest {
                 "a",
                 "-V");
         assertThat(run.status()).as(run.err()).isZero();
-        assertThat(run.out()).startsWith("claviger " + Version.current());
+        assertThat(run.out()).startsWith("claviger " + Version.number());
     }
 
     @ParameterizedTest

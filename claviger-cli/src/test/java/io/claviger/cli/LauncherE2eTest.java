@@ -3,6 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.process.ToolProcess;
+import io.claviger.wire.Version;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,9 +13,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +109,7 @@ class LauncherE2eTest {
 
     @Test
     @Tag("full") // starts a dozen programs
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void theFirstStartAfterAMove_makesTheArchiveAnew() throws Exception {
         Path home = copy("moved here");
         // At a low priority, the programs would get no CPU time beside the other tests.
@@ -193,6 +197,29 @@ class LauncherE2eTest {
         Program.Result result = run(HOME, Map.of("CLAVIGER_JAVA_OPTS", option), "claviger", command, "--help")
                 .await();
         assertThat(result.status()).as(result.err()).isZero();
+    }
+
+    @Test
+    void versionAndStatusNameTheCommit_ifTheBuildKnewIt() throws Exception {
+        Path home = copy("built");
+        // Without this file, the launcher does not create a new archive during the test.
+        Files.deleteIfExists(home.resolve("lib/claviger.jsa.for"));
+        String number = Version.number();
+
+        Files.writeString(home.resolve("lib/commit"), "0a1b2c3d\n");
+        assertThat(run(home, Map.of(), "claviger", "--version").await().out())
+                .isEqualTo("claviger " + number + " (0a1b2c3d)\n");
+        String[] serve = {"serve", "--volatile", "--text-port=0", "--grpc-port=off", "--http-port=off", "--ipc-socket=off"};
+        try (Program server = run(home, Map.of(), "claviger", serve)) {
+            String url = "--url=127.0.0.1:" + server.awaitOut("ready\n").port("text 127\\.0\\.0\\.1:(\\d+)");
+            assertThat(run(HOME, Map.of(), "claviger", "status", url).await().out())
+                    .contains("version      " + number + " (0a1b2c3d)\n");
+            assertThat(run(HOME, Map.of(), "claviger", "status", url, "--json").await().out())
+                    .containsIgnoringWhitespaces("\"version\":\"" + number + "\",\"commit\":\"0a1b2c3d\"");
+        }
+
+        Files.writeString(home.resolve("lib/commit"), "\n");
+        assertThat(run(home, Map.of(), "claviger", "--version").await().out()).isEqualTo("claviger " + number + "\n");
     }
 
     @Test

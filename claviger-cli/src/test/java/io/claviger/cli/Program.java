@@ -1,6 +1,6 @@
 package io.claviger.cli;
 
-import io.claviger.cli.output.Version;
+import io.claviger.cli.output.ProgramName;
 import io.claviger.cli.process.TestProcesses;
 import io.claviger.cli.process.ToolProcess;
 import java.io.BufferedReader;
@@ -56,7 +56,7 @@ final class Program implements AutoCloseable {
         boolean isServer = name.endsWith("server") || List.of(args).contains("serve");
         List<String> command =
                 isServer ? ToolProcess.serverCommand(Main.class, args) : ToolProcess.command(Main.class, args);
-        command.add(1, "-D" + Version.NAME_PROPERTY + "=" + name);
+        command.add(1, "-D" + ProgramName.PROPERTY + "=" + name);
         return command;
     }
 

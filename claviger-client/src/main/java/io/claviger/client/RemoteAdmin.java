@@ -311,6 +311,16 @@ public final class RemoteAdmin implements AutoCloseable {
         return ((Response.Status) ask(Request.ReadStatus::new)).state().full();
     }
 
+    /**
+     * Returns the commit that the server was built from.
+     *
+     * @return empty for a database, a server before 0.2.0, and a build that does not know it
+     */
+    public Optional<String> commit() {
+        return Optional.of(((Response.Status) ask(Request.ReadStatus::new)).commit())
+                .filter(commit -> !commit.isEmpty());
+    }
+
     /** Returns the state of the server. */
     public ServerStatus status() {
         Response.ServerState state = ((Response.Status) ask(Request.ReadStatus::new)).state();

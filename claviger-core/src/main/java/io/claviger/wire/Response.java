@@ -89,8 +89,17 @@ public sealed interface Response {
         }
     }
 
-    /** The response to {@link Request.ReadStatus}. */
-    record Status(long sequence, ServerState state) implements Response {}
+    /**
+     * The response to {@link Request.ReadStatus}.
+     *
+     * @param commit the {@linkplain Version#commit() commit} of the server; empty if it is not known
+     */
+    record Status(long sequence, ServerState state, String commit) implements Response {
+        /** Creates the response of a server whose commit is not known. */
+        public Status(long sequence, ServerState state) {
+            this(sequence, state, "");
+        }
+    }
 
     /**
      * Events of the server's history, the newest first.

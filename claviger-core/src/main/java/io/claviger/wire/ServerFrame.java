@@ -119,6 +119,10 @@ public record ServerFrame(long applied, List<Response> responses) {
         } else if (response instanceof Status status) {
             out.writeByte(STATUS);
             write(status.state(), out);
+            if (!status.commit().isEmpty()) {
+                out.writeText(""); // Clients read a denial here.
+                out.writeText(status.commit());
+            }
         } else if (response instanceof Nodes nodes) {
             out.writeByte(NODES);
             out.writeAll(nodes.nodes(), node -> {
@@ -225,6 +229,9 @@ public record ServerFrame(long applied, List<Response> responses) {
             } else if (type >= OPENED && type <= NODES) {
                 Response answer = readAnswer(type, sequence, part);
                 String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";
+                if (answer instanceof Status status && part.remaining() > 0) {
+                    answer = new Status(sequence, status.state(), part.readText());
+                }
                 responses.add(denial.isEmpty() ? answer : new Response.Denied(answer, denial));
             }
         }

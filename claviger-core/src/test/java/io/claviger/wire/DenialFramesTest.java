@@ -33,6 +33,15 @@ class DenialFramesTest {
     }
 
     @Test
+    void aCommitIsNoDenial() {
+        Response.ServerState state = new Response.ServerState("1.2.3", 0, "", 0, 0, 0, 0, 0, 0, List.of(), 0, 0, List.of());
+        Response.Status withCommit = new Response.Status(1, state, "0a1b2c3d");
+
+        assertThat(read(withCommit)).containsExactly(withCommit);
+        assertThat(body(withCommit)).startsWith(body(new Response.Denied(new Response.Status(1, state), "")));
+    }
+
+    @Test
     void aDismissalHasATypeThatNoReleaseUses() {
         Event.Dismissed dismissed = new Event.Dismissed(0, new OwnerKey(1, 2), DENIAL);
         assertThat(read(told(dismissed))).containsExactly(told(dismissed));

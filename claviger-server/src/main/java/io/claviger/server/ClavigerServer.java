@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.wire.Version;
 import io.claviger.engine.EngineObserver;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.admin.ClusterControl;
@@ -166,7 +167,7 @@ public final class ClavigerServer implements AutoCloseable {
     private void keep(History history, ServerConfig config) {
         guard.password().ifPresent(check -> check.onWrong(address -> history.refused(Network.of(address))));
         String node = config.cluster().map(ClusterConfig::node).orElse("");
-        history.started(node, "version " + Version.read() + ", " + Fronts.durability(config));
+        history.started(node, "version " + Version.number() + ", " + Fronts.durability(config));
         historyTask = HistoryTask.start(history, config.dataDirectory(), service.nodes());
     }
 

@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.wire.Version;
 import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.access.AccessRules;
@@ -89,7 +90,7 @@ final class Fronts implements Service {
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
         this.status = new ServerStatus(
-                Version.read(), durability(config), System.nanoTime(), open, history, cluster, sequencer::isDiskFull);
+                Version.number(), durability(config), System.nanoTime(), open, history, cluster, sequencer::isDiskFull);
         this.natives = new NativeSessions(gate, sessions::next, new OwnerKeys()::next, machineLoop, status);
         this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }

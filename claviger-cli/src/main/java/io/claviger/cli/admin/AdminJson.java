@@ -11,6 +11,7 @@ import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteAdmin.Session;
 import io.claviger.internal.DerivedNames;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Creates the output of {@code --json}. Other programs rely on the names of the fields, see docs/server.md: add fields,
@@ -98,10 +99,11 @@ final class AdminJson {
         return json;
     }
 
-    static JsonObject status(String server, ServerStatus status, List<String> full) {
+    static JsonObject status(String server, ServerStatus status, Optional<String> commit, List<String> full) {
         JsonObject json = new JsonObject();
         json.addProperty("server", server);
         json.addProperty("version", status.version());
+        json.addProperty("commit", commit.orElse(null));
         json.addProperty("uptime_seconds", Json.seconds(status.uptime()));
         json.addProperty("durability", status.durability());
         JsonArray fronts = new JsonArray();
@@ -129,8 +131,8 @@ final class AdminJson {
 
     /** Returns the status of a database. It lacks the fields that describe the process of a server. */
     static JsonObject databaseStatus(String database, String schema, ServerStatus status, boolean paused) {
-        JsonObject json = status(database, status, List.of());
-        List.of("fronts", "last_index", "last_token", "heap_used_bytes", "heap_max_bytes", "full")
+        JsonObject json = status(database, status, Optional.empty(), List.of());
+        List.of("commit", "fronts", "last_index", "last_token", "heap_used_bytes", "heap_max_bytes", "full")
                 .forEach(json::remove);
         json.addProperty("schema", schema);
         json.addProperty("paused", paused);

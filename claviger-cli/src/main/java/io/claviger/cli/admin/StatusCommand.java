@@ -12,6 +12,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.wire.Shortage;
+import io.claviger.wire.Version;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -39,19 +40,20 @@ public final class StatusCommand extends AdminCommand {
                 return 0;
             }
             List<String> full = admin.fullResources();
+            Optional<String> commit = admin.commit();
             if (format.json) {
-                Json.print(out(), AdminJson.status(admin.server().toString(), status, full));
+                Json.print(out(), AdminJson.status(admin.server().toString(), status, commit, full));
             } else {
                 line("server", admin.server().toString());
                 full.forEach(resource -> line("problem", Shortage.messageOf(resource)));
-                print(status);
+                print(status, commit);
             }
             return 0;
         }
     }
 
-    private void print(ServerStatus status) {
-        line("version", status.version());
+    private void print(ServerStatus status, Optional<String> commit) {
+        line("version", Version.text(status.version(), commit));
         line("uptime", LockWords.age(status.uptime()));
         line(
                 "durability",

@@ -5,7 +5,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ConfigFile;
 import io.claviger.cli.options.Converters;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.output.Version;
+import io.claviger.wire.Version;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
 import io.claviger.internal.FileNames;
@@ -285,7 +285,7 @@ final class LdlmServerOptions {
             return Optional.of(template(fileSettings(), option -> key(option) + ": " + ConfigFile.yaml(text(option))));
         }
         return version
-                ? Optional.of("Version: " + Version.current() + "\nCommit: none\nBuilt: unknown\n")
+                ? Optional.of("Version: " + Version.number() + "\nCommit: none\nBuilt: unknown\n")
                 : Optional.empty();
     }
 

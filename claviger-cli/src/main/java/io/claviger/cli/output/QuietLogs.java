@@ -27,7 +27,7 @@ public final class QuietLogs {
         LogManager.getLogManager().reset();
         // Only the launcher sets this property. If the command runs inside another program, that program may need its
         // logs.
-        if (System.getProperty(Version.NAME_PROPERTY) != null) {
+        if (System.getProperty(ProgramName.PROPERTY) != null) {
             System.setProperty(VERBOSITY, "ERROR");
             System.setProperty(PROVIDER, NONE);
         }

@@ -2,7 +2,7 @@ package io.claviger.cli.tcpnetlock;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.output.Version;
+import io.claviger.wire.Version;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
 import io.claviger.server.ClavigerServer;
@@ -82,7 +82,7 @@ public final class TcpnetlockServer {
         server.fronts()
                 .forEach(front -> log.info(
                         "Started server v{} listening on {}:{}",
-                        Version.current(),
+                        Version.number(),
                         options.listen(),
                         front.address().getPort()));
     }

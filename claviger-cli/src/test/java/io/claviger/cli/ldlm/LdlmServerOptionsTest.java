@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.Version;
+import io.claviger.wire.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -187,7 +187,7 @@ class LdlmServerOptionsTest {
     @Test
     void version() {
         assertThat(text(Map.of(), "--version"))
-                .isEqualTo("Version: " + Version.current() + "\nCommit: none\nBuilt: unknown\n")
+                .isEqualTo("Version: " + Version.number() + "\nCommit: none\nBuilt: unknown\n")
                 .isEqualTo(text(Map.of("LDLM_VERSION", "T")));
     }
 

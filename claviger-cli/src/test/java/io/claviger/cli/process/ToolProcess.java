@@ -2,7 +2,7 @@ package io.claviger.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.output.Version;
+import io.claviger.wire.Version;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,7 +59,7 @@ public final class ToolProcess implements AutoCloseable {
             return List.of("-cp", System.getProperty("java.class.path"));
         }
         Path lib = Path.of(distribution, "lib");
-        Path jar = lib.resolve("claviger-cli-" + Version.current() + ".jar");
+        Path jar = lib.resolve("claviger-cli-" + Version.number() + ".jar");
         Path tests = Path.of(System.getProperty("claviger.root"), "claviger-cli", "target", "test-classes");
         return List.of(
                 "-XX:SharedArchiveFile=" + lib.resolve(archive),

@@ -1,5 +1,6 @@
 package io.claviger.server.wire;
 
+import io.claviger.wire.Version;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Limits;
 import io.claviger.engine.LockMachine;
@@ -68,7 +69,7 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
             } else if (question instanceof Request.ReadHistory read) {
                 return history(read);
             }
-            return new Response.Status(question.sequence(), state(machine));
+            return new Response.Status(question.sequence(), state(machine), Version.commit().orElse(""));
         };
     }
 
