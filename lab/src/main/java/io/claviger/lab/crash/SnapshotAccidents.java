@@ -1,5 +1,6 @@
 package io.claviger.lab.crash;
 
+import io.claviger.LockClient;
 import io.claviger.lab.crash.FaultyDisk.Call;
 import io.claviger.lab.crash.FaultyDisk.Errno;
 import java.io.IOException;
@@ -142,14 +143,20 @@ final class SnapshotAccidents {
 
     private static boolean holdTransfer(Round round, Node leader, Node node, Case accident)
             throws IOException, InterruptedException {
+        node.freeze();
+        round.stir();
+        // A majority must have caught up before its nodes are held, or their downloads would be held too.
+        round.patience().run("a majority without " + node, () -> {
+            try (LockClient client = LockClient.connect(round.server().uri(leader))) {
+                client.keyValues().delete(Round.FILLER);
+            }
+        });
         if (round.random().nextInt(4) > 0) {
             // The other followers keep their logs. So a new leader sends entries instead of its snapshot.
             round.server().members().stream()
                     .filter(other -> !other.equals(leader) && !other.equals(node))
                     .forEach(Step.CREATE::hold);
         }
-        node.freeze();
-        round.stir();
         round.dropLog(leader);
         Step.CREATE.hold(node);
         node.thaw();
