@@ -87,5 +87,5 @@ tests:
           - exp_labels: {severity: critical, job: claviger, node: b}
             exp_annotations:
               summary: The state of node b differs from that of the other nodes
-              description: Either side may have lost confirmed changes. See recovery.md.
+              description: Either side may have lost confirmed changes. Run `claviger cluster check`, and see recovery.md.
       - {alertname: ClavigerStateDiffers, eval_time: 12m}

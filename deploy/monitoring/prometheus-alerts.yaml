@@ -25,7 +25,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The state of node {{ $labels.node }} differs from that of the other nodes"
-          description: Either side may have lost confirmed changes. See recovery.md.
+          description: Either side may have lost confirmed changes. Run `claviger cluster check`, and see recovery.md.
 
       - alert: ClavigerFull
         expr: claviger_full{resource!="share"} > 0

@@ -7,11 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.LockClient;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.client.RemoteAdmin;
+import io.claviger.client.StateComparison;
+import io.claviger.client.StateComparison.Verdict;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.server.cluster.JournalDamage;
+import io.claviger.wire.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,9 +27,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Compares the states of three nodes, and follows the repairs of {@code docs/recovery.md}. */
 @Tag("full")
-@Isolated("It reads the log messages of all nodes in this process")
+@Isolated("It reads the log messages of all nodes in this process, and sets a system property")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterCheckE2eTest {
+    private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
     private static final String ALARM = "The states of the nodes differ";
     private static final String PAID = "invoice is paid";
 
@@ -40,11 +46,25 @@ class ClusterCheckE2eTest {
 
     @AfterEach
     void stop() {
+        System.clearProperty(SNAPSHOT_BYTES);
         cluster.close();
     }
 
-    private String status() throws Exception {
-        return claviger("cluster", "status", "--url=" + cluster.uri(ALL)).out();
+    private InJvm run(String command, String format) throws Exception {
+        String url = "--url=" + cluster.uri(ALL);
+        return format.isEmpty() ? claviger("cluster", command, url) : claviger("cluster", command, url, format);
+    }
+
+    /** Returns the first comparison in which all nodes take part. A node that has just started may still lag. */
+    private StateComparison complete() throws Exception {
+        try (RemoteAdmin admin = cluster.administer(ALL)) {
+            while (true) {
+                StateComparison found = admin.compareStates();
+                if (found.nodes().stream().noneMatch(node -> node.verdict() == Verdict.UNKNOWN)) {
+                    return found;
+                }
+            }
+        }
     }
 
     private void startAndDamage(String... nodes) throws Exception {
@@ -52,8 +72,7 @@ class ClusterCheckE2eTest {
         try (LockClient client = cluster.connect(ALL)) {
             client.keyValues().put("invoice", Value.text(PAID));
         }
-        ToolProcess.until(
-                "the damaged node has the record", () -> JournalDamage.contains(cluster.directory(nodes[0]), PAID));
+        assertThat(complete().verdict()).isEqualTo(Verdict.EQUAL);
         cluster.stop(ALL);
         for (String node : nodes) {
             JournalDamage.replace(cluster.directory(node), PAID, "invoice is open");
@@ -66,10 +85,50 @@ class ClusterCheckE2eTest {
     }
 
     private void assertRepaired() throws Exception {
-        assertThat(status()).doesNotContain("differs");
+        assertThat(complete().verdict()).isEqualTo(Verdict.EQUAL);
+        assertThat(run("status", "").out()).doesNotContain("differs");
         try (LockClient client = cluster.connect(ALL)) {
             assertThat(client.keyValues().get("invoice").map(Entry::value)).contains(Value.text(PAID));
         }
+    }
+
+    @Test
+    void healthyNodesAreEqualDuringWritesAndSnapshots_andAStoppedOneIsUnknown() throws Exception {
+        System.setProperty(SNAPSHOT_BYTES, "5000");
+        cluster.start(ALL);
+        AtomicBoolean done = new AtomicBoolean();
+        try (LockClient client = cluster.connect(ALL)) {
+            CompletableFuture<Void> load = CompletableFuture.runAsync(
+                    () -> {
+                        for (int i = 0; !done.get(); i++) {
+                            client.keyValues().put("key-" + i % 20, Value.text("value " + i));
+                        }
+                    },
+                    task -> new Thread(task, "load").start());
+            try {
+                long first = complete().index();
+                for (int round = 0; round < 5; round++) {
+                    assertThat(complete().verdict()).isEqualTo(Verdict.EQUAL);
+                }
+                assertThat(complete().index()).isGreaterThan(first);
+            } finally {
+                done.set(true);
+                load.get();
+            }
+        }
+        InJvm equal = run("check", "");
+        assertThat(equal.out()).contains("All 3 nodes have the same state");
+        assertThat(equal.status()).isZero();
+        assertThat(run("status", "--json").out())
+                .contains("\"state\":\"follows\",\"version\":\"" + Version.number() + "\"");
+
+        cluster.stop("c");
+        InJvm unknown = run("check", "--json");
+        assertThat(unknown.out())
+                .startsWith("{\"result\":\"unknown\"")
+                .contains("{\"name\":\"c\",\"result\":\"unknown\",\"digest\":null,\"reason\":\"it does not answer\"}");
+        assertThat(unknown.status()).isEqualTo(3);
+        assertThat(cluster.messages()).noneMatch(message -> message.contains(ALARM));
     }
 
     @Test
@@ -81,16 +140,39 @@ class ClusterCheckE2eTest {
                                 .filter(message -> message.contains(ALARM) && message.contains("digest of node b is"))
                                 .count()
                         == ALL.length);
-        assertThat(status()).containsPattern("\nb +\\S+ +\\w+, state differs");
+        assertThat(run("status", "").out()).containsPattern("\nb +\\S+ +\\w+, state differs");
+        InJvm check = run("check", "");
+        assertThat(check.out()).containsPattern("a +(\\w+) +equal\nb +\\w+ +different\nc +\\1 +equal\n");
+        assertThat(check.status()).isOne();
 
         cluster.stop("b");
-        assertThat(status()).contains("does not answer, state differs");
+        assertThat(run("status", "").out()).contains("does not answer, state differs");
         discard("b");
         cluster.start("b");
         try (RemoteAdmin admin = cluster.administer("a", "c")) {
             admin.letIn("b", "");
         }
-        cluster.awaitMessage("The states of the nodes no longer differ");
+        assertRepaired();
+    }
+
+    @Test
+    void S12_aDamagedMajorityIsRepairedFromABackupOfTheOtherNode() throws Exception {
+        startAndDamage("a", "b");
+        assertThat(complete().nodes())
+                .map(StateComparison.Node::verdict)
+                .containsExactly(Verdict.EQUAL, Verdict.EQUAL, Verdict.DIFFERENT);
+        cluster.stop(ALL);
+        Path backup = folder.resolve("backup");
+        assertThat(claviger("backup", "--data-dir", cluster.directory("c"), backup)
+                        .status())
+                .isZero();
+        for (String node : ALL) {
+            discard(node);
+        }
+        assertThat(claviger("restore", "--now", "--data-dir", cluster.directory("c"), backup)
+                        .status())
+                .isZero();
+        cluster.start(ALL);
         assertRepaired();
     }
 }

@@ -46,6 +46,7 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
     private static final int REPORT_EXIT = OPEN + 11;
     private static final int READ_HISTORY = OPEN + 12;
     private static final int MANAGE_NODES = OPEN + 13;
+    private static final int COMPARE_STATES = OPEN + 14;
 
     /** Starts a frame. Returns its position, which is an argument of {@link #end}. */
     public static int begin(long number, long acknowledged, ByteWriter out) {
@@ -130,6 +131,8 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             out.writeByte(MANAGE_NODES);
             out.writeText(manage.node());
             out.writeText(manage.address());
+        } else if (request instanceof Request.CompareStates) {
+            out.writeByte(COMPARE_STATES);
         } else if (request instanceof ReadHistory read) {
             out.writeByte(READ_HISTORY);
             out.writeText(read.name());
@@ -186,6 +189,7 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             case LIST_SESSIONS -> new ListSessions(sequence, in.readNumber(), readLimit(in));
             case READ_STATUS -> new ReadStatus(sequence);
             case MANAGE_NODES -> new ManageNodes(sequence, in.readText(), in.readText());
+            case COMPARE_STATES -> new Request.CompareStates(sequence);
             case REPORT_EXIT -> new ReportExit(in.readKey(), in.readInt());
             case READ_HISTORY -> new ReadHistory(sequence, in.readText(), in.readNumber(), readLimit(in));
             default -> throw new CorruptDataException("unknown request type " + type);

@@ -173,6 +173,9 @@ public sealed interface Request {
         }
     }
 
+    /** Makes the nodes of the cluster compare their states. Answered by {@link Response.Comparison}. */
+    record CompareStates(long sequence) implements AdminQuestion {}
+
     /**
      * Reads the newest events of the server's history. Answered by {@link Response.History}.
      *

@@ -61,6 +61,7 @@ class FramesTest {
             new Request.ReadStatus(7),
             new Request.ReportExit(KEY, 3),
             new Request.ReadHistory(8, "a", 9, 100),
+            new Request.CompareStates(10),
             new Request.ManageNodes(9, "b", "h:1"));
 
     private static final List<Response> RESPONSES = List.of(
@@ -98,6 +99,8 @@ class FramesTest {
                             9,
                             10,
                             List.of("disk"))),
+            new Response.Nodes(9, List.of(new Response.Node("a", "h:1", "leads", "0.2.0", "abc", true)), ""),
+            new Response.Comparison(10, 7, List.of(new Response.NodeDigest("a", "unknown", "ab", "why")), ""),
             new Response.Nodes(8, List.of(new Response.Node("a", "h:1", "leads")), "no"),
             new Response.History(
                     8, List.of(new HistoryEvent(5, 6, HistoryEvent.Kind.FINISHED, "a", "me", 7, 8, 3, "why")), true));

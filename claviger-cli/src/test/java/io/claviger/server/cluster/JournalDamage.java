@@ -15,23 +15,10 @@ import java.util.List;
 public final class JournalDamage {
     private JournalDamage() {}
 
-    private static Path journal(Path dataDirectory) {
-        return dataDirectory.resolve("cluster").resolve(FormerJournal.ENGINE).resolve("journal");
-    }
-
-    /** Returns whether an entry of a node contains a text. The node may run. */
-    public static boolean contains(Path dataDirectory, String text) {
-        try {
-            return JournalStorage.entriesIn(journal(dataDirectory)).stream()
-                    .anyMatch(entry -> new String(JournalContent.encode(entry), ISO_8859_1).contains(text));
-        } catch (IOException notYet) {
-            return false;
-        }
-    }
-
     /** Replaces a text in the entries of a node by another one of the same length. */
     public static void replace(Path dataDirectory, String right, String wrong) throws IOException {
-        Path folder = journal(dataDirectory);
+        Path folder =
+                dataDirectory.resolve("cluster").resolve(FormerJournal.ENGINE).resolve("journal");
         List<LogEntry> entries = JournalStorage.entriesIn(folder);
         List<byte[]> records = new ArrayList<>(
                 List.of(JournalContent.keep(entries.get(0).getId().getIndex(), 0)));

@@ -27,6 +27,12 @@ public interface ClusterControl {
     /** Answers a request. Must not block. */
     CompletionStage<Response.Nodes> answer(Request.ManageNodes request);
 
+    /** Makes the nodes compare their states. Must not block. */
+    default CompletionStage<Response.Comparison> compare(Request.CompareStates request) {
+        return CompletableFuture.completedFuture(
+                new Response.Comparison(request.sequence(), 0, List.of(), "this server is not a node of a cluster"));
+    }
+
     /** Returns the names of the nodes whose state differs from that of the majority, as the comparisons have found. */
     default Set<String> differing() {
         return Set.of();
@@ -54,8 +60,9 @@ public interface ClusterControl {
      * The facts that only a node itself knows.
      *
      * @param diskNanos how long its recent writes to the log took; 0 if there were none
+     * @param commit the commit of its build; empty if that is unknown
      */
-    record Vitals(long uptimeNanos, long diskNanos, boolean diskFull) {}
+    record Vitals(long uptimeNanos, long diskNanos, boolean diskFull, String version, String commit) {}
 
     /**
      * A node of the cluster.

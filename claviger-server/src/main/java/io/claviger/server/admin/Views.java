@@ -243,6 +243,8 @@ final class Views {
             @Nullable Double uptimeSeconds,
             @Nullable Double diskSeconds,
             @Nullable Boolean diskFull,
+            @Nullable String version,
+            @Nullable String commit,
             boolean differs) {
         static Node of(ClusterControl.Node node, long newestEntry, ClusterControl cluster) {
             Optional<ClusterControl.Vitals> vitals = cluster.vitals(node.name());
@@ -259,6 +261,10 @@ final class Views {
                             .map(told -> told.diskNanos() / NANOS_PER_SECOND)
                             .orElse(null),
                     vitals.map(ClusterControl.Vitals::diskFull).orElse(null),
+                    vitals.map(ClusterControl.Vitals::version).orElse(null),
+                    vitals.map(ClusterControl.Vitals::commit)
+                            .filter(commit -> !commit.isEmpty())
+                            .orElse(null),
                     cluster.differing().contains(node.name()));
         }
     }

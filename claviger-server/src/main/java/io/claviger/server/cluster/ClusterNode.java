@@ -10,6 +10,7 @@ import io.claviger.server.history.History;
 import io.claviger.server.history.SharedHistory;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.sequencer.Sequencer;
+import io.claviger.wire.Version;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.Closeable;
@@ -244,16 +245,24 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     /** Answers the questions of other nodes that are not about the members. */
     private String answer(String question) {
         complete.join();
-        if (question.equals(NodeSurvey.QUESTION)) {
+        if (question.equals(NodeReport.QUESTION)) {
             return report().encode();
+        }
+        if (question.equals(NodeReport.FIRST_QUESTION)) {
+            return report().encodeFirstForm();
         }
         return question.startsWith(EVENTS)
                 ? history.exchange(question.substring(EVENTS.length()))
-                : checks.answer(question).orElse("a node of another version asks");
+                : checks.answer(question).orElse(NodeReport.UNKNOWN_QUESTION);
     }
 
     private NodeReport report() {
-        Vitals vitals = new Vitals(System.nanoTime() - startedNanos, entries.diskNanos(), entries.isDiskFull());
+        Vitals vitals = new Vitals(
+                System.nanoTime() - startedNanos,
+                entries.diskNanos(),
+                entries.isDiskFull(),
+                Version.number(),
+                Version.commit().orElse(""));
         return new NodeReport(
                 membership.card(), entries.silentMillis() > SILENCE_MILLIS ? "" : entries.leader(), vitals);
     }

@@ -1,5 +1,7 @@
 package io.claviger.server.cluster;
 
+import io.claviger.wire.Response;
+import io.claviger.wire.Response.NodeDigest;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -54,5 +56,22 @@ record DigestTally(long index, List<Answer> answers) {
                 .filter(answer -> differs(answer) || (before.contains(answer.member.peer()) && !isOfMajority(answer)))
                 .map(answer -> answer.member.peer())
                 .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    Response.Comparison response(long sequence) {
+        return new Response.Comparison(
+                sequence, index, answers.stream().map(this::row).toList(), "");
+    }
+
+    private NodeDigest row(Answer answer) {
+        String node = answer.member.node();
+        if (differs(answer)) {
+            return new NodeDigest(node, NodeDigest.DIFFERENT, answer.digest, "");
+        }
+        if (sharing(answer) > 1) {
+            return new NodeDigest(node, NodeDigest.EQUAL, answer.digest, "");
+        }
+        String reason = answer.digest.isEmpty() ? answer.reason : "no other node has a digest";
+        return new NodeDigest(node, NodeDigest.UNKNOWN, answer.digest, reason);
     }
 }

@@ -1,6 +1,7 @@
 package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
+import io.claviger.server.admin.ClusterControl.Vitals;
 import io.claviger.wire.Response;
 import java.util.List;
 import java.util.Optional;
@@ -60,9 +61,16 @@ record NodeStates(NodeReport own, List<Seen> nodes) {
     }
 
     private Response.Node row(Seen node, boolean differs) {
+        Optional<Vitals> vitals = node.report.map(NodeReport::vitals);
         // A node without the member's data does not have the state that differs. Its text ends with a command.
         boolean isShown = differs && (state(node).isMember() || state(node) == NodeState.SILENT);
-        return new Response.Node(node.name, node.address.toString(), text(node) + (isShown ? ", state differs" : ""));
+        return new Response.Node(
+                node.name,
+                node.address.toString(),
+                text(node) + (isShown ? ", state differs" : ""),
+                vitals.map(Vitals::version).orElse(""),
+                vitals.map(Vitals::commit).orElse(""),
+                isShown);
     }
 
     private String text(Seen node) {

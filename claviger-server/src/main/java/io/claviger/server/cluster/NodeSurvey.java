@@ -24,9 +24,6 @@ import java.util.stream.Stream;
 
 /** Asks the nodes about themselves, and keeps their last answers. It needs no leader. Thread-safe; never blocks. */
 final class NodeSurvey implements ClusterControl {
-    /** The question that a {@link NodeReport} answers. */
-    static final String QUESTION = "report";
-
     private static final int ANSWER_SECONDS = 2;
     private static final long REFRESH_MILLIS = 500;
     private static final Executor THREADS =
@@ -76,7 +73,7 @@ final class NodeSurvey implements ClusterControl {
                 .toList();
     }
 
-    /** Asks all nodes, except those that still owe an answer. Completes after 2 seconds at most. */
+    /** Asks all nodes, except those that still owe an answer. Each question takes 2 seconds at most. */
     CompletableFuture<Void> askAll() {
         Stream<CompletableFuture<Void>> answers = others().stream()
                 .map(node -> questions.compute(
@@ -90,7 +87,12 @@ final class NodeSurvey implements ClusterControl {
 
     private void ask(ServerAddress node) {
         try {
-            reports.put(node, NodeReport.decode(entries.ask(node, QUESTION, ANSWER_SECONDS)));
+            String answer = entries.ask(node, NodeReport.QUESTION, ANSWER_SECONDS);
+            reports.put(
+                    node,
+                    answer.equals(NodeReport.UNKNOWN_QUESTION)
+                            ? NodeReport.decodeFirstForm(entries.ask(node, NodeReport.FIRST_QUESTION, ANSWER_SECONDS))
+                            : NodeReport.decode(answer));
         } catch (IOException | IllegalArgumentException silent) {
             reports.remove(node);
         }
@@ -106,6 +108,11 @@ final class NodeSurvey implements ClusterControl {
         return CompletableFuture.supplyAsync(() -> changes.manage(request), THREADS)
                 .thenCompose(problem ->
                         askAll().thenApply(asked -> new Response.Nodes(request.sequence(), states(), problem)));
+    }
+
+    @Override
+    public CompletionStage<Response.Comparison> compare(Request.CompareStates request) {
+        return checks.check(request.sequence());
     }
 
     @Override

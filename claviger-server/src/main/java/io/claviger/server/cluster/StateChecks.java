@@ -3,17 +3,23 @@ package io.claviger.server.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.internal.FormFields;
+import io.claviger.wire.Response;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +39,9 @@ final class StateChecks {
     private static final String INDEX = "index";
     private static final String PEER = "peer";
     private static final long WATCH_MILLIS = 1_000;
+
+    /** The nodes can begin a snapshot in this pause, however often administrators ask for comparisons. */
+    private static final long GAP_MILLIS = 200;
 
     /** The requests of this time share a comparison, and clients reconnect first after an election. */
     private static final Duration DELAY = Duration.ofSeconds(5);
@@ -54,6 +63,9 @@ final class StateChecks {
 
     /** The ids of the members whose state differs. */
     private volatile Set<String> alarms = Set.of();
+
+    /** The comparison for administrators that has not begun yet. Guarded by this. */
+    private @Nullable CompletableFuture<DigestTally> next;
 
     // Confined to the thread.
     private String lastCause = "";
@@ -103,7 +115,39 @@ final class StateChecks {
         }
     }
 
-    private void compare() {
+    /** Compares the states in a comparison that begins after this call. Never blocks. */
+    synchronized CompletionStage<Response.Comparison> check(long sequence) {
+        CompletableFuture<DigestTally> shared = next;
+        if (shared == null) {
+            shared = new CompletableFuture<>();
+            next = shared;
+            try {
+                var unused = thread.schedule(this::checkNext, GAP_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException closing) {
+                shared.completeExceptionally(closing);
+            }
+        }
+        return shared.handle((tally, failure) -> failure == null
+                ? tally.response(sequence)
+                : new Response.Comparison(sequence, 0, List.of(), "the leader has changed or stopped. Try again"));
+    }
+
+    private void checkNext() {
+        CompletableFuture<DigestTally> shared;
+        synchronized (this) {
+            shared = next;
+            next = null;
+        }
+        if (shared != null) {
+            try {
+                shared.complete(compare());
+            } catch (RuntimeException deposed) {
+                shared.completeExceptionally(deposed);
+            }
+        }
+    }
+
+    private DigestTally compare() {
         long begun = System.nanoTime();
         DigestTally tally = exchange.collect();
         long now = System.nanoTime();
@@ -117,6 +161,7 @@ final class StateChecks {
                 tell(answer.member(), found, tally.index());
             }
         }
+        return tally;
     }
 
     private void tell(Member member, Set<String> found, long index) {
@@ -139,7 +184,7 @@ final class StateChecks {
         } else {
             log.error(
                     "The states of the nodes differ after entry {}: the digest of {} is not that of a majority. Either"
-                            + " side may have lost confirmed changes. See recovery.md in"
+                            + " side may have lost confirmed changes. Run claviger cluster check, and see recovery.md in"
                             + " the manual",
                     index,
                     differing().stream().map(node -> "node " + node).collect(Collectors.joining(" and ")));

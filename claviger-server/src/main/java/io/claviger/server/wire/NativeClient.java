@@ -89,6 +89,9 @@ final class NativeClient {
         if (question instanceof Request.ManageNodes manage) {
             return sessions.askCluster(manage).thenApply(nodes -> recorded(manage, nodes));
         }
+        if (question instanceof Request.CompareStates compare) {
+            return sessions.askCluster(compare);
+        }
         boolean showsKeys = sameUser && caller.mayAll(Role.ADMIN);
         return sessions.sequencer().query(new Questions(sessions.status(), caller, session, showsKeys).read(question));
     }
@@ -125,6 +128,8 @@ final class NativeClient {
                     : refusal(Need.READ_HISTORY, read.name(), new Response.History(number, List.of(), false));
         } else if (question instanceof Request.ListSessions) {
             return refusal(Need.SEE_SERVER, "list the sessions", new Response.Sessions(number, List.of(), false));
+        } else if (question instanceof Request.CompareStates) {
+            return refusal(Need.SEE_SERVER, "compare the nodes", new Response.Comparison(number, 0, List.of(), ""));
         } else if (question instanceof Request.ManageNodes manage) {
             Optional<String> denial = isChange(manage)
                     ? sessions.gate().refusal(caller, Need.CHANGE_SERVER, "change the cluster")

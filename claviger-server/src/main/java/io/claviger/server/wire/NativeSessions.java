@@ -66,6 +66,11 @@ public final class NativeSessions {
         return status.cluster().answer(request).whenCompleteAsync((nodes, failure) -> {}, turns);
     }
 
+    /** Makes the nodes compare their states. The stage completes on the confining thread. */
+    CompletionStage<Response.Comparison> askCluster(Request.CompareStates request) {
+        return status.cluster().compare(request).whenCompleteAsync((comparison, failure) -> {}, turns);
+    }
+
     long nextId() {
         return ids.getAsLong();
     }

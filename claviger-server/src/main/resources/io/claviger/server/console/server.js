@@ -23,6 +23,8 @@ function title({nodes}) {
   if (!nodes.length) return state.full ? 'The server is full' : 'The server is up';
   const silent = nodes.filter(node => !node.answers);
   const full = nodes.filter(node => node.disk_full);
+  const differing = nodes.filter(node => node.differs);
+  if (differing.length) return differing.length === 1 ? `The state of node ${differing[0].name} differs` : `The states of ${differing.length} nodes differ`;
   if (!silent.length && full.length) return full.length === 1 ? `The disk of node ${full[0].name} is full` : `${full.length} disks are full`;
   return !silent.length ? `All ${nodes.length} nodes are up`
     : silent.length === 1 ? `Node ${silent[0].name} does not answer` : `${silent.length} nodes do not answer`;
@@ -35,10 +37,11 @@ function Nodes({nodes}) {
   const disk = node => node.disk_full ? html`<span class="bad">Full</span>` : node.disk_seconds == null ? '–' : span(node.disk_seconds * 1000);
   const uptime = node => node.uptime_seconds == null ? '–' : whole(lasting(node.uptime_seconds));
   return html`<section><h2>Nodes</h2>
-    <${Table} columns=${[['', '12%'], [''], ['w1', '20%'], ['w1', '12%'], ['', '15%'], ['', '12%'], ['w1', '12%']]}
-        head=${[['', 'Node'], ['', 'Role'], ['w1', 'Address'], ['w1 num', 'Log entry'], ['num', 'Lag'], ['num', 'Disk time'], ['w1 num', 'Uptime']]}>
+    <${Table} columns=${[['', '10%'], [''], ['w1', '18%'], ['w1', '10%'], ['w1', '11%'], ['', '14%'], ['', '12%'], ['w1', '11%']]}
+        head=${[['', 'Node'], ['', 'Role'], ['w1', 'Address'], ['w1', 'Version'], ['w1 num', 'Log entry'], ['num', 'Lag'], ['num', 'Disk time'], ['w1 num', 'Uptime']]}>
       <tbody>${nodes.map(node => html`<tr key=${node.name}><td>${node.name}</td><td>${role(node)}</td>
-        <td class="w1 dim">${node.address}</td><td class="w1 num">${count(node.entry)}</td><td class="num">${lag(node)}</td>
+        <td class="w1 dim">${node.address}</td><td class="w1 dim" title=${node.commit}>${node.version ?? '–'}</td>
+        <td class="w1 num">${count(node.entry)}</td><td class="num">${lag(node)}</td>
         <td class="num">${disk(node)}</td><td class="w1 num">${uptime(node)}</td></tr>`)}</tbody><//></section>`;
 }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.DigestTally.Answer;
+import io.claviger.wire.Response.NodeDigest;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -29,19 +30,20 @@ class DigestTallyTest {
 
     @ParameterizedTest
     @CsvSource({
-        "xxx, ''",
-        "xx-, ''",
-        "x--, ''",
-        "---, ''",
-        "yxx, a",
-        "xy-, ab",
-        "xyz, abc",
-        "xxyy, abcd",
-        "xxy--, abc",
-        "xyxyx, bd"
+        "xxx, equal equal equal, ''",
+        "xx-, equal equal unknown, ''",
+        "x--, unknown unknown unknown, ''",
+        "---, unknown unknown unknown, ''",
+        "yxx, different equal equal, a",
+        "xy-, different different unknown, ab",
+        "xyz, different different different, abc",
+        "xxyy, different different different different, abcd",
+        "xxy--, different different different unknown unknown, abc",
+        "xyxyx, equal different equal different equal, bd"
     })
-    void onlyTwoDigestsAreADifference_andNoNodeIsPreferred(String digests, String alarms) {
+    void onlyTwoDigestsAreADifference_andNoNodeIsPreferred(String digests, String results, String alarms) {
         DigestTally tally = tally(digests);
+        assertThat(tally.response(1).nodes()).map(NodeDigest::result).containsExactly(results.split(" ", -1));
         assertThat(tally.alarmsAfter(Set.of())).isEqualTo(peers(alarms));
         assertThat(tally.isAllEqual()).isEqualTo(digests.equals("xxx"));
     }

@@ -18,7 +18,7 @@ class NodeStatesTest {
 
     private static Seen node(String name, String group, String leader, boolean diskFull) {
         Card card = new Card(name, name + "-1", "a,b,c", group, false, "");
-        NodeReport report = new NodeReport(card, leader, new Vitals(1, 2, diskFull));
+        NodeReport report = new NodeReport(card, leader, new Vitals(1, 2, diskFull, "0.2.0", "abc"));
         return new Seen(name, new ServerAddress(name, 1), name + "-1", Optional.of(NodeReport.decode(report.encode())));
     }
 
@@ -37,6 +37,19 @@ class NodeStatesTest {
                         .states(Set.of()))
                 .extracting(Response.Node::state)
                 .containsExactly("leads", "follows, disk full", "does not answer");
+    }
+
+    @Test
+    void eachNodeHasItsVersionAndItsAlarm() {
+        String released = "1\n2\nfalse\na-1\nb\nb-1\na,b,c\ngroup\nfalse\n";
+        NodeReport old = NodeReport.decodeFirstForm(released);
+        assertThat(old.encodeFirstForm()).isEqualTo(released);
+        Seen b = new Seen("b", new ServerAddress("b", 1), "b-1", Optional.of(old));
+        assertThat(of(member("a", "a-1"), b, silent("c")).states(Set.of("a")))
+                .containsExactly(
+                        new Response.Node("a", "a:1", "leads, state differs", "0.2.0", "abc", true),
+                        new Response.Node("b", "b:1", "follows", "0.1.0", "", false),
+                        new Response.Node("c", "c:1", "does not answer"));
     }
 
     @Test
@@ -66,7 +79,8 @@ class NodeStatesTest {
                 .contains("recovery.md")
                 .doesNotContain("replace");
 
-        NodeReport report = new NodeReport(new Card("c", "c-2", "a,b,c", "", true, ""), "", new Vitals(1, 2, false));
+        NodeReport report =
+                new NodeReport(new Card("c", "c-2", "a,b,c", "", true, ""), "", new Vitals(1, 2, false, "0.2.0", ""));
         Seen restored = new Seen("c", new ServerAddress("c", 1), "c-1", Optional.of(report));
         NodeStates states = of(restored, member("a", "a-1"), member("b", "a-1"));
         assertThat(states.states(Set.of()).get(0).state()).startsWith("has data for a new cluster");

@@ -139,6 +139,7 @@ public final class NativeRows implements PermissionTable.Protocol {
                 listing("ReadHistory, of all locks", READ, s -> new Request.ReadHistory(1, "", 0, 100)),
                 question("ListSessions", READ_ALL, s -> new Request.ListSessions(1, 0, 10)),
                 question("ReadStatus", READ_ALL, s -> new Request.ReadStatus(1)),
+                question("CompareStates", READ_ALL, s -> new Request.CompareStates(1)),
                 question("ManageNodes, list", READ_ALL, s -> Request.ManageNodes.list(1)),
                 question("ManageNodes, add", ADMIN_ALL, s -> Request.ManageNodes.add(1, "d", "")),
                 question("ManageNodes, remove", ADMIN_ALL, s -> Request.ManageNodes.remove(1, "d")));

@@ -1,0 +1,58 @@
+package io.claviger.cli.cluster;
+
+import io.claviger.RejectedException;
+import io.claviger.ServerAddress;
+import io.claviger.UnavailableException;
+import io.claviger.cli.command.AdminCommand;
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.ExitCodes;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
+import java.util.stream.Collectors;
+
+/** The common part of the commands for a cluster: the connection and its failures. */
+abstract class ClusterAdminCommand extends AdminCommand {
+    static final int FAILED = 1;
+
+    private final int refusedStatus;
+
+    /** Creates a command that ends with {@code refusedStatus} if the cluster refuses its request. */
+    ClusterAdminCommand(CliContext context, int refusedStatus) {
+        super(context);
+        this.refusedStatus = refusedStatus;
+    }
+
+    /** Does the work of the command. Returns the exit status. */
+    abstract int run(RemoteAdmin admin);
+
+    /** Shows the nodes as a node without a leader has reported them. */
+    void showWithoutLeader(UnavailableException failed) {}
+
+    @Override
+    protected int run() {
+        refuseDatabase("PostgreSQL manages its own standbys. See the database with claviger status");
+        try (RemoteAdmin admin = open()) {
+            return run(admin);
+        } catch (RejectedException refused) {
+            complain(String.valueOf(refused.getMessage()));
+            return Reasons.has(refused, Denial.ROLE) ? ExitCodes.NO_SERVER : refusedStatus;
+        } catch (UnavailableException failed) {
+            if (!RemoteAdmin.nodesOf(failed).isEmpty()) {
+                showWithoutLeader(failed);
+            } else if (ConnectFailure.of(failed) == ConnectFailure.CONNECTION_REFUSED) {
+                throw new UnavailableException("no node runs at " + servers()
+                        + ". Start the nodes with their --node and --cluster, or name another one in --url");
+            }
+            throw failed;
+        }
+    }
+
+    private String servers() {
+        return ClientOpener.config(place()).servers().stream()
+                .map(ServerAddress::toString)
+                .collect(Collectors.joining(", "));
+    }
+}

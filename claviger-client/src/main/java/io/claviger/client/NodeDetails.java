@@ -1,0 +1,33 @@
+package io.claviger.client;
+
+import io.claviger.wire.Response;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A node of a cluster, with its version.
+ *
+ * @param address its address for the other nodes
+ * @param state what it does, for display, such as {@code leads}
+ * @param version such as {@code 0.2.0}; empty if the node does not answer, or if the leader is older than 0.2.0
+ * @param commit the commit of its build; empty if that is unknown
+ * @param differs whether a comparison has found that its state differs, see {@link StateComparison}
+ */
+public record NodeDetails(
+        String name, String address, String state, Optional<String> version, Optional<String> commit, boolean differs) {
+    static List<NodeDetails> of(List<Response.Node> nodes) {
+        return nodes.stream()
+                .map(node -> new NodeDetails(
+                        node.name(),
+                        node.address(),
+                        node.state(),
+                        known(node.version()),
+                        known(node.commit()),
+                        node.differs()))
+                .toList();
+    }
+
+    private static Optional<String> known(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(text);
+    }
+}
