@@ -1,22 +1,28 @@
 """Compares programs, commands and flags by their help pages, and the settings of servers."""
+import functools
 import re
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Optional
 
-from place import Failure, Place, distribution_in, require
+from place import Failure, Place, Result, require
+from releases import Release
 
 # How a server prints its settings with their defaults, and how it reads that file.
 SETTINGS = [(["claviger", "serve"], "--print-config", "--config"),
             (["ldlm-server"], "--print_yaml_template", "--config_file")]
 
 
+@functools.cache
+def ask(place: Place, dist: Path, program: str, *words: str) -> Result:
+    """Runs a command that only prints. The answers of the new programs serve for all releases."""
+    return place.attempt_quickly(dist, *words) if program == "claviger" else place.attempt(dist / "bin" / program, *words)
+
+
 def help_page(place: Place, dist: Path, command: list[str]) -> Optional[str]:
-    program = dist / "bin" / command[0]
-    if not program.exists():
+    if not (dist / "bin" / command[0]).exists():
         return None
-    status, out, err = place.attempt(program, *command[1:], "--help-all" if command[0] == "claviger" else "--help")
+    status, out, err = ask(place, dist, *command, "--help-all" if command[0] == "claviger" else "--help")
     # For an unknown command, claviger may print the help of the command above it.
     return out + err if status == 0 and (len(command) == 1 or " ".join(command) in out) else None
 
@@ -37,34 +43,33 @@ def subcommands(page: str) -> list[str]:
 def accepted(place: Place, dist: Path, command: list[str], flag: str, page: str) -> bool:
     """Tries a flag that the help does not list. The wrong flag behind it keeps the command from running."""
     if flag in ("-h", "--help", "-V", "--version"):
-        return place.attempt(dist / "bin" / command[0], *command[1:], flag).status == 0
+        return ask(place, dist, *command, flag).status == 0
     usage = re.search(r"Usage: (.*)", page)
     if command[0] != "claviger" or not usage:
         return False
     below = [name for name in subcommands(page) if name in ("ls", "list", "status")][:1]
     required = [word for word in re.sub(r"\[[^]]*]", "", usage[1]).split() if word == "--" or word[0].isupper()]
     arguments = [] if below else ["--" if word == "--" else "1" for word in required]
-    status, _, err = place.attempt(dist / "bin/claviger", *command[1:], f"{flag}=1", *below, "--no-such-flag", *arguments)
+    status, _, err = ask(place, dist, *command, f"{flag}=1", *below, "--no-such-flag", *arguments)
     refused = re.search(rf"(?i)(unknown option|no command after):? '?{flag}(?![\w-])", err)
     return status == 2 and not refused and ("--no-such-flag" in err or flag in err)
 
 
 def compare_flags(place: Place, old: Path, new: Path) -> Iterator[str]:
     commands, count = [[program.name] for program in sorted(old.glob("bin/*"))], 0
-    with ThreadPoolExecutor(2) as both:
-        for command in commands:
-            before, after = both.map(help_page, (place, place), (old, new), (command, command))
-            if before is None:
-                raise Failure(f"the release has no help for {' '.join(command)}")
-            if command[0] == "claviger":
-                commands += [[*command, name] for name in subcommands(before)]
-            if after is None:
-                yield f"{' '.join(command)} is gone"
-                continue
-            count += len(flags(before))
-            for flag in sorted(flags(before) - flags(after)):
-                if not accepted(place, new, command, flag, after):
-                    yield f"{' '.join(command)} {flag} is gone"
+    for command in commands:
+        before, after = help_page(place, old, command), help_page(place, new, command)
+        if before is None:
+            raise Failure(f"the release has no help for {' '.join(command)}")
+        if command[0] == "claviger":
+            commands += [[*command, name] for name in subcommands(before)]
+        if after is None:
+            yield f"{' '.join(command)} is gone"
+            continue
+        count += len(flags(before))
+        for flag in sorted(flags(before) - flags(after)):
+            if not accepted(place, new, command, flag, after):
+                yield f"{' '.join(command)} {flag} is gone"
     print(f"      flags: compared {count} flags of {len(commands)} commands")
 
 
@@ -87,6 +92,6 @@ def compare_settings(place: Place, old: Path, new: Path) -> Iterator[str]:
         print(f"      flags: compared {len(settings(config))} settings of {title}")
 
 
-def breaks(place: Place, old: Path, new: Path) -> Iterator[str]:
+def breaks(place: Place, release: Release) -> Iterator[str]:
     for compare in compare_flags, compare_settings:
-        yield from compare(place, distribution_in(old), distribution_in(new))
+        yield from compare(place, release.dist, place.dist)

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from xml.etree import ElementTree
 
-from place import ROOT, Place, jdk, require, version
+from place import ROOT, SHORT_RUN, Place, jdk, require, version
+from releases import Release
 
 # japicmp calls this a break, but compiled implementations and callers of the method still link.
 HARMLESS = {"METHOD_ABSTRACT_NOW_DEFAULT"}
@@ -13,10 +14,16 @@ HARMLESS = {"METHOD_ABSTRACT_NOW_DEFAULT"}
 
 def japicmp(place: Place) -> str:
     """Returns the class path of japicmp."""
+    pom, kept = ROOT / "lab/compatibility/japicmp/pom.xml", ROOT / "target/tools/japicmp.classpath"
+    current = kept.exists() and kept.stat().st_mtime > pom.stat().st_mtime
+    if current and all(Path(jar).is_file() for jar in kept.read_text().split(":")):
+        return kept.read_text()
     listed = place.folder / "japicmp.classpath"
-    fetched = subprocess.run(["mvn", "-B", "-q", "-f", ROOT / "lab/compatibility/japicmp", "dependency:build-classpath",
-                              f"-Dmdep.outputFile={listed}"], capture_output=True, text=True, check=False)
+    fetched = subprocess.run(["mvn", "-B", "-q", "-f", pom, "dependency:build-classpath", f"-Dmdep.outputFile={listed}"],
+                             capture_output=True, text=True, check=False)
     require(fetched.returncode == 0, f"Maven cannot fetch japicmp: {fetched.stdout[:500]}")
+    kept.parent.mkdir(parents=True, exist_ok=True)
+    kept.write_text(listed.read_text())
     return listed.read_text()
 
 
@@ -36,9 +43,10 @@ def libraries(release: Path) -> list[str]:
     return [path for path in dict.fromkeys(":".join(lists).split(":")) if path and not Path(path).name.startswith("claviger-")]
 
 
-def for_users() -> re.Pattern[str]:
+def for_users(*checkouts: Path) -> re.Pattern[str]:
     """Returns a pattern for the names of the API's classes. The configuration of the Javadoc lists their files."""
-    listed = ElementTree.parse(ROOT / "claviger-bom/pom.xml").findall(".//{*}sourceFileIncludes/*")
+    listed = [each for checkout in checkouts
+              for each in ElementTree.parse(checkout / "claviger-bom/pom.xml").findall(".//{*}sourceFileIncludes/*")]
     names = [str(each.text).removesuffix(".java").replace("/", r"\.").replace("*", r"\w+") for each in listed]
     return re.compile(rf"({'|'.join(names)})(\$.+)?")
 
@@ -75,15 +83,14 @@ def declarations(place: Place, files: list[Path], names: list[str]) -> dict[tupl
     return found
 
 
-def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str]) -> Iterator[str]:
+def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str], pattern: re.Pattern[str]) -> Iterator[str]:
     report, others = place.folder / "japicmp.xml", ":".join(classpath) or "."
     # A class is missing only if the new jars use a library that the release did not.
-    place.run(jdk("java"), "-XX:TieredStopAtLevel=1", "-cp", japicmp(place), "japicmp.JApiCmp",
+    place.run(jdk("java"), *SHORT_RUN, "-cp", japicmp(place), "japicmp.JApiCmp",
               "--xml-file", report, "-a", "protected",
               "--old", ";".join(map(str, old)), "--old-classpath", ":".join([*map(str, old), others]),
               "--new", ";".join(map(str, new)), "--new-classpath", ":".join([*map(str, new), others]),
               "--ignore-missing-classes", "--no-annotations")
-    pattern = for_users()
     types = [each for each in ElementTree.parse(report).findall("classes/class")
              if each.get("changeStatus") != "NEW" and pattern.fullmatch(each.get("fullyQualifiedName", ""))]
     require(types, "japicmp has found no class of the API")
@@ -106,5 +113,6 @@ def compare(place: Place, old: list[Path], new: list[Path], classpath: list[str]
     print(f"      java: compared {len(types)} types")
 
 
-def breaks(place: Place, old: Path, new: Path) -> Iterator[str]:
-    return compare(place, jars(old), jars(new), libraries(old))
+def breaks(place: Place, release: Release) -> Iterator[str]:
+    old = release.checkout
+    return compare(place, jars(old), jars(ROOT), libraries(old), for_users(old, ROOT))

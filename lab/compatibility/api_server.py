@@ -1,127 +1,68 @@
-"""Uses the servers and the commands of two distributions as scripts would, and compares what they can rely on."""
-import http.cookiejar
-import json
-import re
-import urllib.error
-import urllib.request
+"""Compares what programs get from the server of a release with what they get from the new one."""
+import functools
+import shutil
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from api_facts import described, facts, lost
-from place import PATIENCE, Failure, Json, Place, Process, distribution_in, require, until
-
-# While these run, the lock "taken" is held with {token}.
-SCRIPT = ["kv put k v --json --ttl 1h", "kv get k --json", "kv get k", "kv list --json", "kv cas k 1 v", "kv get none",
-          "kv put k v --if-holding taken:1", "kv put k v --if-holding taken:{token}", "kv delete k",
-          "run free -- true", "run free -- false", "run free -- ./missing", "run --no-wait taken -- true",
-          "run --wait 100ms taken -- true", "run --capacity 3 --permits 2 slots -- true", "run --shared rw -- true",
-          "run one two -- printenv CLAVIGER_TOKEN CLAVIGER_LOCK CLAVIGER_KEY CLAVIGER_URL", "run --wait never x -- true",
-          "ls --json", "show taken --json", "why taken --json", "show free --json", "sessions --json", "status --json",
-          "history --json", "top --once", "unlock free --all", "unlock taken --all"]
+import api_commands
+import api_http
+import api_openapi
+import api_python
+from api_facts import lost
+from place import ROOT, Failure, Json, Place, Process, distribution_in
+from releases import Release
 
 
-def serve(place: Place, dist: Path, *options: object) -> Process:
-    return place.start_server(dist, "--grpc-port", place.port + 7, "--http-port", place.port + 8,
-                              "--ipc-socket", place.folder / "socket", *options)
+@contextmanager
+def server(place: Place, dist: Path) -> Iterator[Process]:
+    """Runs a server with an empty data directory. Otherwise, an old event or lock could hide a missing field."""
+    try:
+        yield place.start_server(dist, "--data-dir", "data", "--grpc-port", place.port + 7, "--http-port", place.port + 8,
+                                 "--ipc-socket", place.folder / "socket")
+    finally:
+        place.kill_all()
+        shutil.rmtree(place.folder / "data", ignore_errors=True)
 
 
-def hold(place: Place, dist: Path, name: str) -> tuple[Process, str]:
-    """Returns a process that holds a lock, and its token."""
-    with (log := place.folder / "hold.log").open("w") as file:
-        holder = place.start(dist / "bin/claviger", "hold", "--url", place.url(), "--actor", "a", "--session-ttl", "5m", name,
-                             stdout=file, stderr=file)
-    until(lambda: "\n" in log.read_text() or holder.poll() is not None, "claviger hold")
-    said = log.read_text().split()
-    require(said[:3] == ["held", name, "token"], f"claviger hold says: {' '.join(said)[:300]}")
-    return holder, said[3]
-
-
-def use_commands(place: Place, dist: Path) -> set[str]:
-    found = set()
-    holder, token = hold(place, dist, "taken")
-    for line in SCRIPT:
-        status, out, _ = place.attempt(dist / "bin/claviger", "--url", place.url(), *line.format(token=token).split())
-        found |= facts(line, status, out)
-    until(lambda: holder.poll() is not None, "the end of claviger hold after claviger unlock")
-    found.add(f"hold, revoked: status {holder.returncode}")
+def use_clients(place: Place, checkout: Path, lines: list[str]) -> set[str]:
+    """Uses the commands and the Python package of a checkout."""
+    dist = distribution_in(checkout)
+    found = api_commands.use(place, dist, place.url(), lines)
     for program, *words in (["tcpnetlock_do", "--host", "127.0.0.1", "--port", str(place.port + 6), "--", "true"],
                             ["ldlm-lock", "-s", "socket", "list"]):
         found.add(f"{program}: status {place.attempt(dist / 'bin' / program, *words).status}")
-    return found
+    return found | api_python.use(place, checkout, api_http.address(place))
 
 
-class Browser:
-    """A client of the HTTP listener that keeps its cookies."""
+@functools.cache
+def use_new(place: Place) -> tuple[set[str], Json]:
+    """Returns the facts of the new server with the new clients, and its description."""
+    with server(place, place.dist):
+        return use_clients(place, ROOT, api_commands.script()) | api_http.use(place), api_http.description(place)
 
-    def __init__(self, place: Place) -> None:
-        self.address = f"http://127.0.0.1:{place.port + 8}"
-        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
-                                                  urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
 
-    def __call__(self, method: str, path: str, **body: Json) -> tuple[int, str]:
-        request = urllib.request.Request(self.address + path, json.dumps(body).encode() if body else None, method=method)
+def breaks(place: Place, release: Release) -> Iterator[str]:
+    lines = api_commands.script(release)
+    with server(place, release.dist) as old:
+        clients, http = use_clients(place, release.checkout, lines), api_http.use(place)
+        description, job = api_http.description(place), api_commands.Job(place, release, place.url())
+        place.stop(old)
         try:
-            with self.opener.open(request, timeout=PATIENCE) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as refusal:
-            return refusal.code, refusal.read().decode()
-
-
-def use_http(place: Place) -> set[str]:
-    one, other, found = Browser(place), Browser(place), set()
-    document = json.loads(one("GET", "/openapi.json")[1])
-    for route, methods in document["paths"].items():
-        for method, operation in methods.items():
-            found |= described(document, operation, f"openapi {method.upper()} {route}")
-    found |= facts("POST /v1/lock without a session", *one("POST", "/v1/lock", name="r"))
-    found |= facts("POST /session", *one("POST", "/session")) | facts("POST /session", *other("POST", "/session"))
-    found |= facts("POST /v1/lock", *(granted := one("POST", "/v1/lock", name="r", lock_timeout_seconds=600)))
-    found |= facts("POST /v1/lock, taken", *other("POST", "/v1/lock", name="r"))
-    found |= facts("POST /v1/lock with wait_timeout_seconds", *other("POST", "/v1/lock", name="w", wait_timeout_seconds=1))
-    for route, methods in document["paths"].items():
-        if route.startswith(("/api/", "/health/")) and "get" in methods and not re.search("{|stream|events", route):
-            # The elements of lists and the types of values depend on the moment. The OpenAPI document has them.
-            found |= {fact for fact in facts(f"GET {route}", *one("GET", route)) if " in ." not in fact and "[]" not in fact}
-    key = json.loads(granted[1]).get("key", "") if granted[0] == 200 else ""
-    for route in "renew", "refreshlock":
-        found |= facts(f"POST /v1/{route}", *one("POST", f"/v1/{route}", name="r", key=key, lock_timeout_seconds=600))
-    found |= facts("POST /v1/unlock", *one("POST", "/v1/unlock", name="r", key=key))
-    found |= facts("DELETE /session", *one("DELETE", "/session"))
-    return found | {f"metric {name}" for name in re.findall(r"^# TYPE (claviger_\S+)", one("GET", "/metrics")[1], re.M)}
-
-
-def use(place: Place, server_dist: Path, client_dist: Path) -> set[str]:
-    try:
-        serve(place, server_dist, "--volatile")
-        return use_commands(place, client_dist) | use_http(place)
-    finally:
-        place.kill_all()
-
-
-def upgrade_under_a_job(place: Place, old: Path, new: Path) -> None:
-    def is_held() -> bool:
-        return token in place.run(new / "bin/claviger", "show", "--url", place.url(), "--json", "job")
-
-    server = serve(place, old, "--data-dir", "data")
-    holder, token = hold(place, old, "job")
-    place.stop(server)
-    serve(place, new, "--data-dir", "data")
-    require(is_held(), "the new server does not know the lock")
-    holder.terminate()
-    require(holder.wait(PATIENCE) == 0 and not is_held(), "the old client cannot release its lock")
-
-
-def breaks(place: Place, old_checkout: Path, new_checkout: Path) -> Iterator[str]:
-    old, new = distribution_in(old_checkout), distribution_in(new_checkout)
-    before = use(place, old, old)
-    for title, client in ("new commands", new), ("old commands", old):
-        try:
-            yield from lost(f"{title}, new server", before, use(place, new, client))
+            place.serve(place.folder / "data")
+            job.finish()
         except Failure as failure:
-            yield f"{title}, new server: {failure}"
+            yield f"an upgrade while a job holds a lock: {failure}"
     try:
-        upgrade_under_a_job(place, old, new)
+        new_facts, new_description = use_new(place)
+        yield from (f"/openapi.json: {text}" for text in api_openapi.compare(description, new_description))
+        yield from lost("new clients, new server", clients | http, new_facts)
     except Failure as failure:
-        yield f"an upgrade while a job holds a lock: {failure}"
-    place.kill_all()
-    print(f"      server: compared {len(before)} facts of commands and of HTTP")
+        yield f"new clients, new server: {failure}"
+    try:
+        with server(place, place.dist):
+            yield from lost("old clients, new server", clients, use_clients(place, release.checkout, lines))
+    except Failure as failure:
+        yield f"old clients, new server: {failure}"
+    print(f"      server: compared {len(clients)} facts of clients, {len(http)} of HTTP calls and metrics, "
+          f"and {len(api_openapi.Description(description).parts)} of /openapi.json")

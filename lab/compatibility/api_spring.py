@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from api_java import jar
-from place import Json, Place, require
+from place import ROOT, Json, Place, require
+from releases import Release
 
 
 def properties(checkout: Path) -> dict[str, Json]:
@@ -24,8 +25,8 @@ def compare(before: dict[str, Json], after: dict[str, Json]) -> Iterator[str]:
                 yield f"the {title} of {name} was {was.get(key)}, and is {after[name].get(key)}"
 
 
-def breaks(_: Place, old: Path, new: Path) -> Iterator[str]:
-    before = properties(old)
+def breaks(_: Place, release: Release) -> Iterator[str]:
+    before = properties(release.checkout)
     require(before, "the starter of the release has no properties")
-    yield from compare(before, properties(new))
+    yield from compare(before, properties(ROOT))
     print(f"      spring: compared {len(before)} properties")

@@ -5,7 +5,6 @@ from pathlib import Path
 from place import ROOT, require
 
 RELEASED = ROOT / "lab/compatibility/released-data"
-UNRELEASED = ROOT / "lab/compatibility/unreleased-data"
 LIST = "SHA256SUMS"
 
 

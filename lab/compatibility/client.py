@@ -1,23 +1,20 @@
 """Calls the Java API of a distribution."""
+import functools
 import queue
 import subprocess
 import threading
+from pathlib import Path
+from typing import Optional
 
-from place import PATIENCE, ROOT, Json, Place, jdk, require
-
-CLASS = "io.claviger.lab.compatibility.FixtureClient"
-SOURCE = ROOT / "lab/src/main/java" / f"{CLASS.replace('.', '/')}.java"
+from place import PATIENCE, Json, Place, Process, require
 
 
 class Client:
     """A process of FixtureClient.java. Calling this object sends it one call, and returns the words of the answer."""
 
-    def __init__(self, place: Place) -> None:
-        classes, jars = place.folder / "classes", place.dist / "lib/*"
-        if not classes.exists():
-            place.run(jdk("javac"), "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", jars, "-d", classes, SOURCE)
-        self.process = place.start(jdk("java"), "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", f"{classes}:{jars}",
-                                   CLASS, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    def __init__(self, place: Place, process: Optional[Process] = None) -> None:
+        self.process = process or place.start(*place.java(place.dist, "FixtureClient"), stdin=subprocess.PIPE,
+                                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
         assert self.process.stdin and self.process.stdout
         self.calls, self.lines = self.process.stdin, self.process.stdout
         self.answers: queue.Queue[tuple[str, list[str]]] = queue.Queue()
@@ -64,3 +61,11 @@ class Client:
         self.calls.close()
         self.process.wait(PATIENCE)
         self.reader.join()
+
+
+_client_in = functools.cache(Client)
+
+
+def shared(place: Place, dist: Optional[Path] = None) -> Client:
+    """Returns a client whose process serves many connections, one after another. Close each of them."""
+    return _client_in(place, place.helper(dist or place.dist, "FixtureClient"))

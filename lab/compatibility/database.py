@@ -2,6 +2,7 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Optional
 
 from place import ROOT, Place
 
@@ -14,13 +15,14 @@ class Database:
         port = (self.folder / "port").read_text().strip()
         return self.place.run(self.folder / "bin" / program, "-h", "127.0.0.1", "-p", port, "-U", "test", "-d", "postgres", *options)
 
-    def psql(self, *options: object) -> None:
-        self._run("psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", *options)
+    def psql(self, *options: object) -> str:
+        return self._run("psql", "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", *options)
 
-    def install_schema(self) -> None:
+    def install_schema(self, *options: str, dist: Optional[Path] = None) -> None:
         """Installs or upgrades the schema, as a user does."""
         script = self.place.folder / "schema.sql"
-        script.write_text(self.place.claviger("schema"), "utf-8")
+        printed = self.place.attempt_quickly(dist or self.place.dist, "schema", *options)
+        script.write_text(printed.expect(0, "claviger schema"), "utf-8")
         self.psql("--file", script)
 
     def dump(self) -> str:

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import urllib.request
 from collections.abc import Callable, Sequence
@@ -16,7 +17,9 @@ from typing import Any, NamedTuple, Optional, TypeVar
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
+SOURCES = ROOT / "lab/src/main/java/io/claviger/lab/compatibility"
 PATIENCE = 120  # seconds for one step, on a busy machine
+SHORT_RUN = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"
 
 Json = Any
 Process = subprocess.Popen[str]
@@ -31,6 +34,13 @@ class Result(NamedTuple):
     status: int
     out: str
     err: str
+
+    def expect(self, status: int, *command: object) -> str:
+        """Returns the output, if the command has ended with this status."""
+        err = self.err.strip()
+        err = err if len(err) < 600 else f"{err[:300]} ... {err[-300:]}"
+        require(self.status == status, f"{' '.join(map(str, command))} ended with {self.status}: {err}")
+        return self.out
 
 
 def require(condition: object, message: str) -> None:
@@ -77,6 +87,8 @@ class Place:
         self.dist, self.port = dist, port
         self.folder = Path(tempfile.mkdtemp(prefix="claviger-compatibility-"))
         self.processes: list[Process] = []
+        self.helpers: dict[tuple[Path, str], Process] = {}
+        self.classes: dict[Path, Path] = {}
         self.env = {name: value for name, value in os.environ.items()
                     if not name.upper().startswith(("CLAVIGER_", "LDLM_", "TCPNETLOCK_", "AWS_", "XDG_", "PG"))
                     and not name.upper().endswith("_PROXY")}
@@ -89,6 +101,7 @@ class Place:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.kill_helpers()
         self.kill_all()
         shutil.rmtree(self.folder)
 
@@ -106,20 +119,65 @@ class Place:
         while self.processes:
             self.processes.pop().wait()
 
-    def attempt(self, *command: object) -> Result:
-        process = self.start(*command, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+    def attempt(self, *command: object, java: str = "") -> Result:
+        process = self.start(*command, java=java, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         out, err = process.communicate(timeout=PATIENCE)
         return Result(process.returncode, out, err)
 
     def run(self, *command: object, status: int = 0) -> str:
         """Returns the output of a command, which must end with this status."""
         result = self.attempt(*command)
-        words = " ".join([Path(str(command[0])).name, *map(str, command[1:3])])
-        require(result.status == status, f"{words} ended with {result.status}: {result.err.strip()[:300]}")
-        return result.out
+        return result.expect(status, Path(str(command[0])).name, *command[1:3])
 
     def claviger(self, *words: object, status: int = 0) -> str:
         return self.run(self.dist / "bin/claviger", *words, status=status)
+
+    # The programs in SOURCES
+
+    def java(self, dist: Path, program: str) -> list[object]:
+        """Returns the command that runs a program with the jars of a distribution."""
+        jars, classes = dist / "lib/*", self.classes.setdefault(dist, self.folder / f"classes-{len(self.classes)}")
+        if not any(classes.rglob(f"{program}.class")):
+            # Any release can compile the two usual ones.
+            names = {program, "CommandRunner", "FixtureClient"}
+            self.run(jdk("javac"), *(f"-J{option}" for option in SHORT_RUN), "-proc:none", "-cp", jars, "-d", classes,
+                     *(SOURCES / f"{name}.java" for name in names))
+        return [jdk("java"), *SHORT_RUN, "-cp", f"{classes}:{jars}", f"io.claviger.lab.compatibility.{program}"]
+
+    def helper(self, dist: Path, program: str) -> Process:
+        """Returns the one process of a program that answers calls. It outlasts `kill_all`."""
+        if (dist, program) not in self.helpers or self.helpers[dist, program].poll() is not None:
+            with (self.folder / f"{program}.log").open("a") as log:
+                self.start(*self.java(dist, program), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
+            self.helpers[dist, program] = self.processes.pop()
+        return self.helpers[dist, program]
+
+    def kill_helpers(self) -> None:
+        while self.helpers:
+            with self.helpers.popitem()[1] as process:
+                process.kill()
+
+    def attempt_quickly(self, dist: Path, *words: object) -> Result:
+        """Runs a command of `claviger` without the start of a JVM. It must not start a job or a server."""
+        runner, log, out = self.helper(dist, "CommandRunner"), self.folder / "CommandRunner.log", ""
+        assert runner.stdin and runner.stdout
+        log.write_text("")
+        print(*words, sep="\t", file=runner.stdin, flush=True)
+        timer = threading.Timer(PATIENCE, runner.kill)
+        timer.start()
+        try:
+            for line in runner.stdout:
+                text, end, status = line.partition("\0")
+                out += text
+                if end:
+                    return Result(int(status), out, log.read_text("utf-8", "replace"))
+        finally:
+            timer.cancel()
+        raise Failure(f"claviger {words[0]} hangs, or has ended the JVM: {log.read_text('utf-8', 'replace')[:300]}")
+
+    def quickly(self, *words: object, status: int = 0) -> str:
+        """Like `claviger`, with the limits of `attempt_quickly`."""
+        return self.attempt_quickly(self.dist, *words).expect(status, "claviger", *words[:2])
 
     # Servers
 
@@ -134,7 +192,7 @@ class Place:
     def start_server(self, dist: Path, *options: object, node: int = 0, java: str = "") -> Process:
         with (self.folder / f"server-{node}.log").open("w") as log:
             server = self.start(dist / "bin/claviger", "serve", "--text-port", self.port + 6 + node, *options,
-                                stdout=log, stderr=log, java=f"-Xmx512m -XX:TieredStopAtLevel=1 {java}")
+                                stdout=log, stderr=log, java=f"-Xmx512m {' '.join(SHORT_RUN)} {java}")
         until(lambda: "ready" in self.log(node).splitlines() or server.poll() is not None, "the server")
         require(server.poll() is None, f"the server does not start: {self.log(node).strip()[-300:]}")
         return server
@@ -154,7 +212,7 @@ class Place:
     def leader(self, url: str, followers: int) -> str:
         """Waits until a node leads and so many follow. Returns the name of the leader."""
         def look() -> Optional[str]:
-            status = self.attempt(self.dist / "bin/claviger", "cluster", "status", "--url", url)
+            status = self.attempt_quickly(self.dist, "cluster", "status", "--url", url)
             rows = [line.split() for line in status.out.splitlines()]
             leaders = [row[0] for row in rows if row[2:3] == ["leads"]]
             return leaders[0] if leaders and sum(row[2:3] == ["follows"] for row in rows) == followers else None

@@ -1,4 +1,6 @@
 """Plants breaks and harmless changes, and tests that the checks tell them apart."""
+import copy
+import json
 import shutil
 import tempfile
 import unittest
@@ -7,9 +9,11 @@ from pathlib import Path
 import api_facts
 import api_flags
 import api_java
+import api_openapi
+import api_python
 import api_spring
 import checksums
-from place import Failure, Place, distribution, jdk
+from place import ROOT, Failure, Place, distribution, jdk
 
 # The name of a class, its source before and after, and a word of the break, or None.
 JAVA = [
@@ -36,6 +40,53 @@ JAVA = [
     ("server.ServerConfig", "class X { public void a() {} }", "class X {}", "method removed"),
 ]
 
+# The name of a function or class, its source before and after, and a word of the break, or None.
+PYTHON = [
+    ("removed", "def X(a, *, b=1): pass", "def X(a): pass", "(b): parameter was removed"),
+    ("moved", "def X(a, b): pass", "def X(b, a): pass", "(a): positional parameter was moved"),
+    ("kind", "def X(a): pass", "def X(*, a): pass", "(a): parameter kind was changed"),
+    ("required", "def X(a=1): pass", "def X(a): pass", "(a): parameter is now required"),
+    ("added", "def X(): pass", "def X(a): pass", "(a): parameter was added as required"),
+    ("constant", "_A = 1\ndef X(a=_A): pass", "_A = 2\ndef X(a=_A): pass", "default was changed from 1 to 2"),
+    ("awaited", "async def X(): pass", "def X(): pass", "no longer a coroutine function"),
+    ("Method", "class X:\n  def a(self): pass", "class X: pass", ".a: public object was removed"),
+    ("Block", "class X:\n  def __enter__(self): pass", "class X: pass", ".__enter__: public object was removed"),
+    ("Base", "class X(KeyError): pass", "class X(ValueError): pass", "no longer a KeyError"),
+    ("Field", "@dataclass\nclass X:\n  a: int\n  b: int", "@dataclass\nclass X:\n  b: int\n  a: int", "was moved"),
+    ("optional", "def X(a): pass", "def X(a, b=1, *, c=2): pass", None),
+    ("renamed", "_B = 30.0\ndef X(a=_B): pass", "_C = 30\ndef X(a=_C): pass", None),
+    ("Inside", "class X:\n  def __init__(self, a): pass\n  def _b(self): pass", "class X:\n  def __init__(self, c): pass", None),
+    ("Inherited", "class X:\n  def a(self): pass", "class _Y:\n  def a(self): pass\nclass X(_Y): pass", None),
+]
+
+# A change of the description of the server, and a part of the break, or None.
+OPENAPI = [
+    (lambda schemas: schemas["Request"]["properties"].pop("actor"), "request body application/json field actor is gone"),
+    (lambda schemas: schemas["Busy"]["properties"]["holders"].pop("items"), "423 application/json field holders elements is gone"),
+    (lambda schemas: schemas["Held"]["required"].remove("token"), "field token can now be missing"),
+    (lambda schemas: schemas["Held"]["properties"]["token"].update(type="string"), "field token can now be string"),
+    (lambda schemas: schemas["Queued"]["properties"]["state"]["enum"].remove("ready"), 'no longer has the value "ready"'),
+    (lambda schemas: schemas["Request"]["required"].append("label"), "field label is now required"),
+    (lambda schemas: schemas["Request"]["required"].append("owner"), "field owner is new and required"),
+    (lambda schemas: schemas["Request"]["properties"]["mode"]["enum"].remove("read"), "field mode now accepts only"),
+    (lambda schemas: schemas["Request"]["properties"]["ttl_seconds"].update(maximum=60), "had the maximum 604800, and has 60"),
+    (lambda schemas: schemas["Request"]["properties"]["ttl_seconds"].update(default=5), "had the default 30, and has 5"),
+    (lambda schemas: schemas["Request"]["properties"]["ttl_seconds"].update(minimum=0), None),
+    (lambda schemas: schemas["Request"]["properties"].update(owner={"type": "object", "required": ["name"]}), None),
+    (lambda schemas: schemas["Held"]["required"].append("more"), None),
+    (lambda schemas: schemas["Queued"]["properties"]["code"]["enum"].append("more"), None),
+]
+
+
+def write_package(place, title, column):
+    """Each side has a module of another name, because the package may move its code."""
+    package, names = place.folder / title / "claviger", [row[0] for row in PYTHON]
+    package.mkdir(parents=True)
+    sources = [row[column].replace("X", row[0]) for row in PYTHON]
+    (package / f"_{title}.py").write_text("\n".join(["from dataclasses import dataclass", *sources]))
+    (package / "__init__.py").write_text(f"from ._{title} import {', '.join(names)}\n__all__ = {names}")
+    return package.parent
+
 
 def compile_jar(place, title, column):
     files = []
@@ -51,7 +102,8 @@ def compile_jar(place, title, column):
 class ApiTest(unittest.TestCase):
     def test_java(self):
         with Place(distribution()) as place:
-            found = list(api_java.compare(place, compile_jar(place, "old", 1), compile_jar(place, "new", 2), []))
+            found = list(api_java.compare(place, compile_jar(place, "old", 1), compile_jar(place, "new", 2), [],
+                                          api_java.for_users(ROOT)))
         for name, _, _, word in JAVA:
             with self.subTest(name):
                 lines = "\n".join(line for line in found if line.startswith((f"io.claviger.{name}:", f"io.claviger.{name}$")))
@@ -59,6 +111,39 @@ class ApiTest(unittest.TestCase):
                     self.assertIn(word, lines)
                 else:
                     self.assertEqual("", lines)
+
+    def test_python(self):
+        with Place(distribution()) as place:
+            found = list(api_python.compare(place, write_package(place, "old", 1), write_package(place, "new", 2)))
+        for name, _, _, word in PYTHON:
+            with self.subTest(name):
+                lines = "\n".join(line for line in found if line.startswith(f"claviger.{name}"))
+                if word:
+                    self.assertIn(word, lines)
+                else:
+                    self.assertEqual("", lines)
+
+    def test_openapi(self):
+        folder = ROOT / "claviger-server/src/main/resources/io/claviger/server/http"
+        old, common = (json.loads((folder / name).read_text()) for name in ("requests-openapi.json", "openapi.json"))
+        for kind, components in common["components"].items():
+            old["components"][kind] = {**components, **old["components"].get(kind, {})}
+        for number, (change, words) in enumerate(OPENAPI):
+            with self.subTest(words or number):
+                new = copy.deepcopy(old)
+                change(new["components"]["schemas"])
+                lines = "\n".join(api_openapi.compare(old, new))
+                if words:
+                    self.assertIn(words, lines)
+                else:
+                    self.assertEqual("", lines)
+        new = copy.deepcopy(old)
+        record = new["paths"]["/api/v1/record"]
+        del record["delete"], record["put"]["responses"]["412"], record["get"]["responses"]["200"]["headers"]["ETag"]
+        record["parameters"] = []
+        self.assertEqual(["DELETE /api/v1/record is gone", "GET /api/v1/record answer 200 header ETag is gone",
+                          "GET /api/v1/record request query parameter key is gone", "PUT /api/v1/record answer 412 is gone",
+                          "PUT /api/v1/record request query parameter key is gone"], list(api_openapi.compare(old, new)))
 
     def test_a_flag_outside_the_help_counts_only_if_it_works(self):
         with Place(distribution()) as place:

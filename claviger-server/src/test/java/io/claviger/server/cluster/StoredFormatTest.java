@@ -13,7 +13,7 @@ class StoredFormatTest {
     @Test
     @Tag("full")
     void S12_aDirectoryOfFormat2_hasItsRecordsItsEntriesAndItsVote(@TempDir Path folder) throws Exception {
-        ReleasedData.unpack(Path.of("src/test/resources/directories/format-2"), folder);
+        ReleasedData.unpack(Path.of("../lab/compatibility/released-data/cdc70433/cluster-stopped"), folder);
         Path node = folder.resolve("data/a");
 
         FormerJournal.convert(node.resolve("cluster"));

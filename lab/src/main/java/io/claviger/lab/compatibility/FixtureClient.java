@@ -56,6 +56,7 @@ public final class FixtureClient {
             case "connect" -> connected = Optional.of(LockClient.connect(a[1]));
             case "close" -> client().close();
             case "release" -> giveUp(a[1]).release();
+            case "renew" -> Objects.requireNonNull(leases.get(a[1]), a[1]).renew();
             case "delete" -> client().keyValues().delete(a[1]);
             case "queue" -> lock(a).acquireAsync();
             case "fill" -> fill(a[1], Integer.parseInt(a[2]));

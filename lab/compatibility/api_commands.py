@@ -1,0 +1,76 @@
+"""Uses the commands of a distribution as scripts would, and returns what they can rely on."""
+from pathlib import Path
+from typing import Optional
+
+from api_facts import facts
+from place import Place, Process, Result, require, until
+from releases import Release
+
+# The lines, by the first release that can run them. While they run, the lock "taken" is held with {token}.
+SCRIPT = {
+    "d9fb36b6": [
+        "kv put k v --json --ttl 1h", "kv get k --json", "kv get k", "kv list --json", "kv cas k 1 v", "kv get none",
+        "kv put k v --if-holding taken:1", "kv put k v --if-holding taken:{token}", "kv delete k",
+        "run free -- true", "run free -- false", "run free -- ./missing", "run --no-wait taken -- true",
+        "run --wait 100ms taken -- true", "run --capacity 3 --permits 2 slots -- true", "run --shared rw -- true",
+        "run one two -- printenv CLAVIGER_TOKEN CLAVIGER_LOCK CLAVIGER_KEY CLAVIGER_URL", "run --wait never x -- true",
+        "ls --json", "show taken --json", "why taken --json", "show free --json", "sessions --json", "status --json",
+        "history --json", "top --once", "unlock free --all"],
+    "cdc70433": [
+        "run --once v1 once -- printenv CLAVIGER_ATTEMPT CLAVIGER_ONCE_KEY", "run --once v1 once -- false",
+        "once ls --json", "once forget once v1", "once forget once v2", "run --one-of a,b pool -- printenv CLAVIGER_SLOT"]}
+LAST = "unlock taken --all"
+
+
+def script(release: Optional[Release] = None) -> list[str]:
+    return [line for commit, lines in SCRIPT.items() if not release or release.includes(commit) for line in lines]
+
+
+def attempt(place: Place, dist: Path, url: str, *words: str) -> Result:
+    """The new commands start as a user starts them. For those of a release, only the answers of the server can change."""
+    command = dist / "bin/claviger", "--url", url, *words
+    if dist == place.dist:
+        return place.attempt(*command)
+    if words[0] != "run":
+        return place.attempt_quickly(dist, *command[1:])
+    # A release is built without class archives. Its first job writes one, which halves the time of the others.
+    archive = place.folder / f"{dist.parents[2].name}.jsa"
+    return place.attempt(*command, java=f"-XX:{'SharedArchiveFile' if archive.exists() else 'ArchiveClassesAtExit'}={archive}")
+
+
+def hold(place: Place, dist: Path, url: str, name: str) -> tuple[Process, str]:
+    """Returns a process that holds a lock, and its token."""
+    with (log := place.folder / f"hold-{name}.log").open("w") as file:
+        holder = place.start(dist / "bin/claviger", "hold", "--url", url, "--actor", name, "--session-ttl", "5m", name,
+                             stdout=file, stderr=file)
+    until(lambda: "\n" in log.read_text() or holder.poll() is not None, "claviger hold")
+    said = log.read_text().split()
+    require(said[:3] == ["held", name, "token"], f"claviger hold says: {' '.join(said)[:300]}")
+    return holder, said[3]
+
+
+def use(place: Place, dist: Path, url: str, lines: list[str]) -> set[str]:
+    found = set()
+    holder, token = hold(place, dist, url, "taken")
+    for line in *lines, LAST:
+        status, out, _ = attempt(place, dist, url, *line.format(token=token).split())
+        found |= facts(line, status, out)
+    until(lambda: holder.poll() is not None, "the end of claviger hold after claviger unlock")
+    return found | {f"hold, revoked: status {holder.returncode}"}
+
+
+class Job:
+    """A job of a release that holds its lock through an upgrade."""
+
+    def __init__(self, place: Place, release: Release, url: str) -> None:
+        self.place, self.url = place, url
+        self.holder, self.token = hold(place, release.dist, url, "job")
+
+    def _is_held(self) -> bool:
+        return self.token in self.place.quickly("show", "--url", self.url, "--json", "job")
+
+    def finish(self) -> None:
+        require(self._is_held(), "the lock is not held any more")
+        self.holder.terminate()
+        until(lambda: self.holder.poll() is not None, "the end of claviger hold")
+        require(self.holder.returncode == 0 and not self._is_held(), "the old client cannot release its lock")

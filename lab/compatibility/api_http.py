@@ -1,0 +1,111 @@
+"""Calls the HTTP listener of a server as programs would, and returns what they can rely on."""
+import http.cookiejar
+import json
+import re
+import urllib.error
+import urllib.request
+from typing import NamedTuple, Optional
+
+from api_facts import facts
+from place import PATIENCE, Json, Place
+
+HEADERS = "ETag", "Claviger-TTL", "Retry-After"
+
+
+class Answer(NamedTuple):
+    status: int
+    text: str
+    headers: dict[str, str]
+
+    def field(self, name: str) -> Json:
+        return json.loads(self.text).get(name, "") if self.text.startswith("{") else ""
+
+    def facts(self, title: str) -> set[str]:
+        code = self.field("code") or self.field("state")
+        return (facts(title, self.status, self.text) | {f"{title}: header {name}" for name in self.headers}
+                | ({f"{title}: code {code}"} if code else set()))
+
+
+def address(place: Place) -> str:
+    return f"http://127.0.0.1:{place.port + 8}"
+
+
+class Browser:
+    """A client of the HTTP listener that keeps its cookies."""
+
+    def __init__(self, place: Place) -> None:
+        self.address = address(place)
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
+                                                  urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
+
+    def __call__(self, method: str, path: str, headers: Optional[dict[str, str]] = None, **body: Json) -> Answer:
+        request = urllib.request.Request(self.address + path, json.dumps(body).encode() if body else None, headers or {},
+                                         method=method)
+        try:
+            answer = self.opener.open(request, timeout=PATIENCE)
+        except urllib.error.HTTPError as refusal:
+            answer = refusal
+        with answer:
+            return Answer(answer.status, answer.read().decode(), {name: answer.headers[name] for name in HEADERS if name in answer.headers})
+
+
+def description(place: Place) -> Json:
+    return json.loads(Browser(place)("GET", "/openapi.json").text)
+
+
+def use_sessions(place: Place, routes: Json) -> set[str]:
+    """Calls the REST API of LDLM. While it holds locks, it also reads all routes for administrators."""
+    one, other = Browser(place), Browser(place)
+    found = one("POST", "/v1/lock", name="r").facts("POST /v1/lock without a session")
+    found |= one("POST", "/session").facts("POST /session") | other("POST", "/session").facts("POST /session")
+    found |= (granted := one("POST", "/v1/lock", name="r", lock_timeout_seconds=600)).facts("POST /v1/lock")
+    found |= other("POST", "/v1/lock", name="r").facts("POST /v1/lock, taken")
+    found |= other("POST", "/v1/lock", name="w", wait_timeout_seconds=1).facts("POST /v1/lock with wait_timeout_seconds")
+    for route, methods in routes.items():
+        if route.startswith(("/api/", "/health/")) and "get" in methods and not re.search("{|stream|events", route):
+            # The elements of lists and the types of values depend on the moment. The OpenAPI document has them.
+            found |= {fact for fact in one("GET", route).facts(f"GET {route}") if " in ." not in fact and "[]" not in fact}
+    key = granted.field("key")
+    for route in "renew", "refreshlock":
+        found |= one("POST", f"/v1/{route}", name="r", key=key, lock_timeout_seconds=600).facts(f"POST /v1/{route}")
+    found |= one("POST", "/v1/unlock", name="r", key=key).facts("POST /v1/unlock")
+    return found | one("DELETE", "/session").facts("DELETE /session")
+
+
+def use_requests(place: Place) -> set[str]:
+    """Calls the routes for locks and records, with every field that a request can have."""
+    browser, found = Browser(place), set[str]()
+    holder, waiter, reader = (f"requests/{name:-<16}" for name in ("holder", "waiter", "reader"))
+    record = "record?key=http"
+
+    def call(title: str, method: str, path: str, headers: Optional[dict[str, str]] = None, **body: Json) -> Answer:
+        answer = browser(method, f"/api/v1/{path}", {"Content-Type": "application/json", **(headers or {})}, **body)
+        found.update(answer.facts(f"{method} /api/v1/{re.split('[/?]', path)[0]}, {title}"))
+        return answer
+
+    token = call("free", "PUT", holder, name="http", ttl_seconds=600, wait_seconds=0, capacity=2, permits=2,
+                 at_least_seconds=1, label="l", actor="a").field("token")
+    call("held", "GET", f"{holder}?wait=0")
+    call("renewal", "POST", f"{holder}/renew")
+    call("taken", "PUT", waiter, name="http", capacity=2)
+    call("queued", "PUT", waiter, name="http", capacity=2, wait_seconds=0.1)
+    call("queued", "DELETE", waiter)
+    call("wrong value", "PUT", reader, name="shared", ttl_seconds=0)
+    call("as a reader", "PUT", reader, name="shared", mode="read")
+    version = call("new", "PUT", f"{record}&ttl=600", {"If-None-Match": "*", "Idempotency-Key": "1"}, v=1).headers.get("ETag", "")
+    call("present", "GET", record)
+    call("held fence", "PUT", record, {"If-Match": version, "Claviger-Fence": f"http={token}"}, v=2)
+    call("old version", "PUT", record, {"If-Match": version}, v=3)
+    call("held", "DELETE", f"{holder}?unused=true")
+    call("released", "POST", f"{holder}/renew")
+    call("released fence", "DELETE", record, {"Claviger-Fence": f"http={token}"})
+    call("present", "DELETE", record)
+    call("absent", "GET", record)
+    return found
+
+
+def use(place: Place) -> set[str]:
+    routes = description(place)["paths"]
+    found = use_sessions(place, routes) | (use_requests(place) if "/api/v1/record" in routes else set())
+    metrics = Browser(place)("GET", "/metrics").text
+    return found | {f"metric {name}" for name in re.findall(r"^# TYPE (claviger_\S+)", metrics, re.M)}

@@ -1,0 +1,43 @@
+"""Runs the two scripts that import a Python package, each in a process of its own."""
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from place import ROOT, Place, require
+from releases import Release
+
+GRIFFE = "griffelib==2.4.1"
+SOURCES = "clients/python/src"
+
+
+def interpreter() -> Path:
+    """Returns a Python that has griffe."""
+    venv = ROOT / "target/tools/griffe"
+    complete = venv / ".complete"
+    if not complete.exists() or complete.read_text() != GRIFFE:
+        for command in ([sys.executable, "-m", "venv", "--clear", str(venv)],
+                        [f"{venv}/bin/pip", "install", "-q", "--disable-pip-version-check", GRIFFE]):
+            require(subprocess.run(command, check=False).returncode == 0, f"{GRIFFE} cannot be installed, see above")
+        complete.write_text(GRIFFE)
+    return venv / "bin/python"
+
+
+def compare(place: Place, old: Path, new: Path) -> Iterator[str]:
+    """Compares the packages in two directories."""
+    *found, count = place.run(interpreter(), "-B", ROOT / "lab/compatibility/python_signatures.py", old, new).splitlines()
+    require(int(count), "griffe has found no member of the API")
+    yield from found
+    print(f"      python: compared {count} classes, functions and attributes")
+
+
+def use(place: Place, checkout: Path, url: str) -> set[str]:
+    """Returns what a program gets from the package of a checkout, if there is one."""
+    if not (checkout / SOURCES).exists():
+        return set()
+    return set(place.run(sys.executable, "-B", ROOT / "lab/compatibility/python_program.py", checkout / SOURCES, url).splitlines())
+
+
+def breaks(place: Place, release: Release) -> Iterator[str]:
+    if release.includes("cdc70433"):
+        yield from compare(place, release.checkout / SOURCES, ROOT / SOURCES)

@@ -1,0 +1,55 @@
+"""Writes and checks the records of one-time jobs and of a pool."""
+import json
+
+import client
+from content import name
+from place import Json, Place, require, until
+
+PRINT = "sh", "-c", "echo $CLAVIGER_ATTEMPT$CLAVIGER_SLOT"
+
+
+def runs(place: Place, url: str) -> Json:
+    return json.loads(place.quickly("once", "ls", "--url", url, "--json"))
+
+
+def result(place: Place, url: str, job: str, text: str) -> str:
+    return place.run(*place.java(place.dist, "JobResult"), url, job, "v1", text).strip()
+
+
+def write(place: Place, url: str, expected: Json) -> None:
+    """Leaves a run in each state, and the record of a pool. Call it before the other locks are described."""
+    jobs = {state: name(state) for state in ("succeeded", "failed", "abandoned", "result", "pool")}
+    place.claviger("run", "--url", url, "--once", "2026/v1 100%", jobs["succeeded"], "--", "true")
+    for _ in range(2):
+        place.claviger("run", "--url", url, "--once", "v1", jobs["failed"], "--", "sh", "-c", "exit 7", status=7)
+    started = place.folder / "started"
+    crashing = place.start(place.dist / "bin/claviger", "run", "--url", url, "--once", "v1", jobs["abandoned"], "--",
+                           "sh", "-c", f"touch {started}; sleep 600")
+    until(started.exists, "the job")
+    place.quickly("unlock", "--url", url, jobs["abandoned"], "--all", "--now")
+    require(crashing.wait() == 122, "the job has not lost its lock")
+    started.unlink()
+    jobs["text"] = result(place, url, jobs["result"], name("text"))
+    place.claviger("run", "--url", url, "--one-of", "gpu0,größe & 1", jobs["pool"], "--", "true")
+    if url.startswith("claviger:"):  # In a database, this record would expire by the wall clock.
+        place.claviger("run", "--url", url, "--once-per", "day", name("period"), "--", "true")
+    java = client.shared(place)
+    java("connect", url)
+    for key, record in java.records().items():
+        if key.startswith(".claviger/"):
+            expected["records"][key] = {field: value for field, value in record.items() if field != "form"}
+    java("close")
+    require(f".claviger/pool/{jobs['pool']}" in expected["records"], "the pool has no record")
+    expected.update(jobs=jobs, runs=runs(place, url))
+
+
+def check(place: Place, url: str, jobs: Json) -> None:
+    """Requires that a success is not repeated, that attempts count on, and that the pool gives an item."""
+    def run(job: str, *options: str) -> str:
+        return place.claviger("run", "--url", url, *options, jobs[job], "--", *PRINT).strip()
+
+    require(run("succeeded", "--once", "2026/v1 100%") == "", "a job that had succeeded ran again")
+    require(run("failed", "--once", "v1") == "3", "the attempts of a failed job are forgotten")
+    require(run("abandoned", "--once", "v1") == "2", "the attempt of an abandoned job is forgotten")
+    require(result(place, url, jobs["result"], "again") == jobs["text"], "the result of a job is lost")
+    require(run("pool", "--one-of", "größe & 1,gpu0") == "größe & 1", "the pool gives no item")

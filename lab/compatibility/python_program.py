@@ -1,0 +1,98 @@
+"""usage: python_program.py DIRECTORY URL
+
+A program for the Python package of cdc70433. It uses the package in DIRECTORY with a server, and prints what each call
+gives. Add calls, but never adapt one to a later package."""
+import asyncio
+import contextlib
+import json
+import sys
+import threading
+import time
+import urllib.request
+from collections.abc import Callable
+from typing import Any
+
+sys.path.insert(0, sys.argv[1])
+import claviger  # type: ignore[import-not-found]
+
+PATIENCE = 60
+
+
+def show(title: str, call: Callable[[], object]) -> None:
+    try:
+        result = repr(call())
+    except claviger.ClavigerError as error:
+        result = f"{type(error).__name__} {getattr(error, 'code', '')}".strip()
+    print(f"Python, {title}: result {result}")
+
+
+def administer(method: str, path: str) -> Any:
+    with urllib.request.urlopen(urllib.request.Request(f"{sys.argv[2]}/api/v1/{path}", method=method), timeout=PATIENCE) as answer:
+        return json.load(answer)
+
+
+def locks(client: Any) -> None:
+    with client.lock("python", ttl=600, actor="a") as lease:
+        show("a lease", lambda: (lease.name, lease.token > 0, lease.valid, lease.remaining > 0, bool(lease.lost)))
+        show("a try", client.lock("python").try_acquire)
+        show("a timeout", client.lock("python", timeout=0.1).acquire)
+        show("another capacity", client.lock("python", capacity=2).acquire)
+        waiter = threading.Thread(target=show, args=("a waiter", lambda: client.lock("python").acquire().token > lease.token))
+        waiter.start()
+        while waiter.is_alive() and not administer("GET", "lock?name=python")["lock"]["waiters"]:
+            time.sleep(0.02)
+    waiter.join()
+    show("a released lease", lease.check)
+    show("permits", lambda: [bool(client.lock("python/slots", capacity=3, permits=n).try_acquire()) for n in (2, 2, 1)])
+    show("modes", lambda: [bool(client.lock("python/rw", mode=mode).try_acquire()) for mode in ("read", "read", "write")])
+    client.lock("python/minimum", at_least=600).acquire().release()
+    show("a minimum time", client.lock("python/minimum").try_acquire)
+
+
+def loss(client: Any) -> None:
+    called = threading.Event()
+    lease = client.lock("python/revoked", ttl=600, on_lost=lambda _: called.set()).acquire()
+    administer("POST", f"unlock?name=python/revoked&token={lease.token}")
+    show("a revocation", lambda: (lease.lost.wait(PATIENCE), called.wait(PATIENCE), lease.valid))
+    show("a write with a lost guard", lambda: client.records.put("python", "late", guard=lease))
+    show("the release of a lost lease", lease.release)
+
+
+def records(client: Any) -> None:
+    store = client.records
+    version = store.put("python", "größe", ttl=600, if_absent=True)
+    show("a record", lambda: (store.get("python").text, store.get("python").version == version))
+    show("if_absent", lambda: store.put("python", b"", if_absent=True))
+    with client.lock("python/guard") as lease:
+        show("a guarded write", lambda: store.put("python", b"\0", if_version=version, guard=lease) > version)
+    show("an old version", lambda: store.delete("python", if_version=version))
+    show("deletion", lambda: (store.delete("python"), store.delete("python"), store.get("python")))
+
+
+def jobs(client: Any) -> None:
+    for job in client.once("python/job", "v1"), client.once_per("python/nightly", "month"):
+        for turn in "first", "second":
+            outcome = job.run(lambda attempt: f"attempt {attempt.number}")
+            print(f"Python, the {turn} run of {'a key' if job.key == 'v1' else 'a period'}: result {outcome.ran} {outcome.text}")
+    failing = client.once("python/failing", "v1", attempts=1)
+    with contextlib.suppress(ZeroDivisionError):
+        failing.run(lambda _: 1 / 0)
+    show("a job without attempts", lambda: failing.run(lambda _: None))
+
+
+async def coroutines(client: Any) -> object:
+    async def task(attempt: Any) -> bytes:
+        return bytes([attempt.number])
+
+    async with client.lock("python/async") as lease:
+        await client.records.put_async("python/async", "1", guard=lease)
+        second = await client.lock("python/async").try_acquire_async()
+    await (await client.lock("python/async").acquire_async()).release_async()
+    outcome = await client.once("python/async", "v1").run_async(task)
+    return second, (await client.records.get_async("python/async")).value, outcome.result
+
+
+with claviger.connect(sys.argv[2], label="python", connect_timeout=PATIENCE) as connected:
+    for use in locks, loss, records, jobs:
+        use(connected)
+    show("coroutines", lambda: asyncio.run(coroutines(connected)))
