@@ -8,9 +8,9 @@
 {{- $nodes := int $.Values.nodes }}
 {{- if and (gt $running 0) (ne $running $nodes) }}
 {{- if or (eq $running 1) (eq $nodes 1) }}
-{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/install.md" $nodes $running) }}
+{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running) }}
 {{- else if ne (int $.Values.resizeFrom) $running }}
-{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/install.md" $nodes $running $running) }}
+{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running $running) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,80 @@
+# The settings of the manual's site, in the format of MkDocs. deploy/site builds it with Zensical.
+site_name: Claviger
+theme:
+  font: false # Readers load nothing from other hosts.
+  features: [content.code.copy, navigation.footer, navigation.sections, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate}
+markdown_extensions:
+  - tables
+  - toc: {permalink: true}
+  - pymdownx.highlight
+  - pymdownx.superfences
+nav:
+  - Start:
+      - Overview: index.md
+      - Concepts: concepts.md
+  - Use:
+      - Jobs: jobs.md
+      - Java: java.md
+      - Spring Boot: spring.md
+      - Python: python.md
+      - HTTP: http.md
+      - Fencing: fencing.md
+      - Records: records.md
+      - PostgreSQL: postgresql.md
+      - DynamoDB: dynamodb.md
+  - Operate:
+      - Install: install.md
+      - Server: server.md
+      - Three hosts: three-hosts.md
+      - Kubernetes: kubernetes.md
+      - Security: security.md
+      - Permissions: permissions.md
+      - Cluster: cluster.md
+      - Backup and recovery: recovery.md
+      - Monitoring: monitoring.md
+  - Reference:
+      - Command line:
+          - Commands: reference/commands.md
+          - Output and exit statuses: reference/command-details.md
+          - Jobs: reference/job-details.md
+          - The process of a job: reference/job-process.md
+      - Libraries:
+          - Java: reference/java-details.md
+          - Spring and ShedLock: reference/spring-details.md
+          - Python: reference/python-details.md
+          - Fences: reference/fence-details.md
+          - PostgreSQL: reference/postgresql-details.md
+          - DynamoDB: reference/dynamodb-details.md
+      - Protocols:
+          - HTTP routes: reference/routes.md
+          - HTTP details: reference/http-details.md
+          - curl, Node and Go: languages.md
+          - Native protocol: protocol.md
+      - Server:
+          - Packages: reference/packages.md
+          - Limits: reference/limits.md
+          - Data directory: reference/storage.md
+          - Cluster: reference/cluster-details.md
+          - TLS and passwords: reference/security-details.md
+          - Console and history: reference/console.md
+          - Metrics and health: reference/metrics.md
+      - Configuration: reference/configuration.md
+      - Failures: reference/failures.md
+      - Messages: reference/messages.md
+      - Specification: SPEC.md
+      - Performance: reference/performance.md
+      - Comparison: reference/comparison.md
+      - Compatibility: compatibility.md
+      - Changelog: changelog.md
+  - Migrate:
+      - tcpnetlock: migration/tcpnetlock.md
+      - LDLM: migration/ldlm.md
+      - lynk: migration/lynk.md
+      - dynalock: migration/dynalock.md
+  - Contribute:
+      - Contributing: contributing.md
+      - Architecture: ARCHITECTURE.md
+      - Decisions: decisions.md
