@@ -1,0 +1,77 @@
+package io.claviger.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Compares the limits in {@code docs/reference/limits.md} with the code. */
+class ReferenceTest {
+    private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            requests that wait for one lock  | %,d                   | 1       | engine.Limits#MAX_WAITERS_PER_NAME
+            sessions;                        | %,d                   | 1       | engine.Limits#MAX_SESSIONS
+            grants and waiters               | %,d                   | 1       | engine.Limits#MAX_CLAIMS_PER_SESSION
+            [records]                        | %,d                   | 1       | engine.Limits#MAX_RECORDS
+            a record                         | %,d characters        | 1       | engine.Limits#MAX_RECORD_KEY_LENGTH
+            a record                         | %d KiB                | 1024    | engine.Limits#MAX_VALUE_BYTES
+            all connections                  | %,d                   | 1       | server.security.Places#DEFAULT_LIMIT
+            all connections                  | minus %d              | 1       | server.security.Places#OTHER_FILES
+            from one address                 | at least %d           | 1       | server.security.Places#ALWAYS
+            refused ones                     | %d,                   | 1       | server.security.Refusals#MAX_OPEN
+            refused ones                     | %d seconds            | 1       | server.security.Refusals#TIME
+            without the password             | %d seconds            | 1       | server.security.Places#PROOF_SECONDS
+            waiting requests of one text     | %,d                   | 1       | server.text.TextLimits#MAX_WAITING
+            one line of the text             | %d KiB                | 1024    | server.text.TextLimits#MAX_LINE
+            a text client that does not read | %d seconds            | 1000    | server.text.TextLimits#MAX_UNREAD_MILLIS
+            a TLS handshake                  | %d seconds            | 1       | server.security.Guard#HANDSHAKE_LIMIT
+            body of a request                | %d KiB                | 1024    | server.http.HttpLimits#MAX_BODY_BYTES
+            headers of a request             | %d,                   | 1       | server.http.HttpLimits#MAX_HEADERS
+            headers of a request             | %d KiB                | 1024    | server.http.HttpLimits#MAX_HEADER_BYTES
+            arrival of a request             | %d seconds            | 1       | server.http.HttpLimits#ARRIVAL
+            an idle connection               | %d seconds            | 1       | server.http.HttpLimits#IDLE
+            LDLM's sessions                  | %,d                   | 1       | server.http.HttpLimits#MAX_SESSIONS
+            locks, sessions and records      | 1/%d.                 | 1       | server.sequencer.VolatileSequencer#HEAPS_PER_ROOM
+            records alone                    | 1/%d,                 | 1       | server.sequencer.VolatileSequencer#HEAPS_PER_RECORD_ROOM
+            records alone                    | %d MiB                | 1048576 | engine.Limits#MAX_RECORD_BYTES
+            commands and refusals            | 1/%d,                 | 1       | server.durable.WaitingCommands#PART_OF_HEAP
+            commands and refusals            | %d MiB                | 1048576 | server.durable.WaitingCommands#MAX_BYTES
+            unfinished and waiting           | 1/%d                  | 1       | server.security.Backlog#PART_OF_MEMORY
+            connections:                     | %d KiB for native     | 1024    | server.security.Places#PLAIN_BYTES
+            connections:                     | %d KiB for HTTP       | 1024    | server.http.HttpLimits#CONNECTION_BYTES
+            connections:                     | %d KiB for gRPC       | 1024    | server.grpc.GrpcLimits#CONNECTION_BYTES
+            connections:                     | %d KiB more with TLS  | 1024    | server.security.Guard#TLS_BYTES
+            connections:                     | 1/%d;                 | 1       | server.security.Places#PART_OF_HEAP
+            HTTP calls that wait             | %d KiB                | 1024    | server.security.Places#WAITING_BYTES
+            HTTP calls that wait             | %,d calls             | 1       | server.security.Places#MAX_WAITING
+            a page of                        | %d MiB                | 1048576 | server.wire.Questions#ANSWER_BYTES
+            copies for searches              | above %d waiting      | 1       | server.admin.SharedCopy#MAX_WAITING
+            the copy for a snapshot          | 1/%d of the heap      | 1       | server.durable.HeapReserve#PART_OF_HEAP
+            the copy for a snapshot          | %d MiB                | 1048576 | server.durable.HeapReserve#MAX_BYTES
+            history                          | %,d releases          | 1       | server.history.EventStore#MAX_EVENTS
+            addresses with wrong passwords   | %,d                   | 1       | server.security.Throttle#MAX_ADDRESSES
+            """)
+    void aLimitIsThatOfItsConstant(String row, String format, long unit, String constant) throws Exception {
+        String[] name = constant.split("#", -1);
+        Field field = Class.forName("io.claviger." + name[0]).getDeclaredField(name[1]);
+        field.setAccessible(true);
+        long value = field.get(null) instanceof Duration time ? time.toSeconds() : field.getLong(null);
+        assertThat(page("limits.md").lines().filter(line -> line.startsWith("| " + row)))
+                .singleElement()
+                .asString()
+                .containsPattern(" " + Pattern.quote(String.format(Locale.ROOT, format, value / unit)) + "(?!,?\\d)");
+    }
+
+    private static String page(String name) throws IOException {
+        return Files.readString(ROOT.resolve("docs/reference").resolve(name));
+    }
+}
