@@ -23,7 +23,7 @@ def server(tmp_path_factory):
 
 @pytest.fixture
 def client(server):
-    with claviger.connect(server.url, label="the test") as connected:
+    with server.connect(label="the test") as connected:
         yield connected
 
 

@@ -13,6 +13,8 @@ import time
 import urllib.parse
 from pathlib import Path
 
+import claviger
+
 LIMIT = 60
 PACKAGE = Path(__file__).resolve().parents[1]
 ROOT = PACKAGE.parents[1]
@@ -42,16 +44,22 @@ def command(*arguments):
     return subprocess.run([program(), *arguments], env=environment(), capture_output=True, text=True, timeout=LIMIT)
 
 
-def python(code, *arguments, **variables):
-    """Starts a program that has imported the package."""
+def python(code, *arguments, first="", **variables):
+    """Starts a program that has imported the package, after the lines `first`."""
     return subprocess.Popen(
-        [sys.executable, "-c", "import claviger, os, sys, time\n" + textwrap.dedent(code), *arguments],
+        [sys.executable, "-c", first + "\nimport claviger, os, sys, time\n" + textwrap.dedent(code), *arguments],
         env=environment(PYTHONPATH=str(PACKAGE / "src"), PYTHONUNBUFFERED="1", **variables),
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,
     )
+
+
+def recipe(file):
+    """Returns the example of docs/python.md whose first line names a file."""
+    page = (ROOT / "docs/python.md").read_text(encoding="utf-8")
+    return re.search(f"```python\n# {re.escape(file)}\n(.*?)```", page, re.DOTALL)[1]
 
 
 def reserved_port():
@@ -103,6 +111,12 @@ class Server:
         self.kill()
         for each in self._reserved:
             each.close()
+
+    def connect(self, **settings):
+        return claviger.connect(self.url, **settings)
+
+    def advance(self, seconds):
+        time.sleep(seconds)
 
     def command(self, name, *arguments):
         return command(name, "--url", self.native_url, *arguments)

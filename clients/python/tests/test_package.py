@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 import claviger
 import pytest
-from servers import LIMIT, PACKAGE, ROOT, environment
+from servers import LIMIT, PACKAGE, ROOT, environment, recipe
 
 
 def test_the_version_and_the_licence_are_those_of_the_project():
@@ -33,6 +33,9 @@ def test_pip_installs_it_outside_the_checkout(source, server, tmp_path):
         requirement = f"git+{(tmp_path / 'repository').as_uri()}#subdirectory=clients/python"
     run(*pip, "install", *offline, "--target", "site", requirement)
     assert (tmp_path / "site/claviger/py.typed").exists()
+    (tmp_path / "test_locks.py").write_text(recipe("test_locks.py"))
+    tested = "import sys; sys.path.append('site'); import pytest; sys.exit(pytest.main(['-q', 'test_locks.py']))"
+    assert source == "git" or "2 passed" in run(sys.executable, "-c", tested)
     code = f"import claviger\nwith claviger.connect({server.url!r}).lock('invoices/42') as lease: print(lease.token)"
     # Without site-packages, only the standard library is there.
     assert int(run(sys.executable, "-I", "-S", "-c", "import sys; sys.path.append('site')\n" + code)) > 0

@@ -23,6 +23,7 @@ SHORT_WAIT = 0.001
 _MAX_IDLE = 16
 # Below the time after which the server closes an idle connection.
 _MAX_IDLE_SECONDS = 25.0
+_RESERVED_SECONDS = 0.5
 _MAX_BODY_BYTES = 4 << 20
 
 
@@ -64,6 +65,7 @@ class Connections:
         }
         self._open: set[_Connection] = set()
         self._closed = False
+        self._reserved_until = 0.0
         self._headers = {"User-Agent": "claviger-python"}
         if settings.password is not None:
             self._headers["Authorization"] = "Basic " + base64.b64encode(f":{settings.password}".encode()).decode()
@@ -71,7 +73,10 @@ class Connections:
     def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
         idle, sent = self._idle[server], None
         # A waiting call leaves the last connection to renewals, in case the process cannot open another.
-        connection = self._reused(idle, leave=1 if call.wait > SHORT_WAIT else 0)
+        leave = 1 if call.wait > SHORT_WAIT else 0
+        if call.wait and steady() < self._reserved_until:
+            leave = len(idle) + _MAX_IDLE
+        connection = self._reused(idle, leave)
         try:
             if connection is None:
                 connection = _Connection(server, self._tls is not None)
@@ -92,6 +97,9 @@ class Connections:
                 raise
             if sent is not None:
                 self._discard_all(idle)
+            elif not call.wait:
+                # The calls of waiters would take each free connection before this call is repeated.
+                self._reserved_until = steady() + _RESERVED_SECONDS
             raise BrokenExchange(failure, sent=sent is not None) from None
         if connection.http.sock is None or len(idle) >= _MAX_IDLE:
             self._discard(connection)

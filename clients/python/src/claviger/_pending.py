@@ -23,6 +23,8 @@ T = TypeVar("T")
 _SLICE = 0.25
 # A greenlet looks this often whether it is now in a forked child.
 _GREEN_SLICE = 1.0
+# If a signal handler raises in the callback that wakes a task, asyncio only logs that. The task then wakes by itself.
+_LOOP_SLICE = 5.0
 
 
 class Pending(Generic[T]):
@@ -46,7 +48,7 @@ class Pending(Generic[T]):
         self._outcome.append((value, failure))
         while self._wakers:
             # Another thread was faster, or the waiter's event loop is closed.
-            with contextlib.suppress(KeyError, RuntimeError):
+            with contextlib.suppress(Exception):
                 self._wakers.popitem()[0]()
 
     def run(self, call: Callable[[], T]) -> None:
@@ -86,18 +88,19 @@ class Pending(Generic[T]):
             if _trio_task() is None:
                 raise RuntimeError("the coroutines of claviger need a running event loop of asyncio or Trio") from None
             return await self._wait_in_trio(sys.modules["trio"], timeout)
-        woken = loop.create_future()
-        wake = functools.partial(loop.call_soon_threadsafe, _resolve, woken)
-        timer = None if timeout == math.inf else loop.call_later(timeout, _resolve, woken)
-        try:
-            self._wakers[wake] = None
-            if not self._is_ready():
-                await woken
-        finally:
-            self._wakers.pop(wake, None)
-            if timer is not None:
+        deadline = steady() + timeout
+        while not self._is_ready() and (left := deadline - steady()) > 0:
+            woken = loop.create_future()
+            wake = functools.partial(loop.call_soon_threadsafe, _resolve, woken)
+            timer = loop.call_later(min(left, _LOOP_SLICE), _resolve, woken)
+            try:
+                self._wakers[wake] = None
+                if not self._outcome:
+                    await woken
+            finally:
+                self._wakers.pop(wake, None)
                 timer.cancel()
-        return self._is_ready()
+        return bool(self._outcome)
 
     def result(self) -> T:
         self.wait()

@@ -29,6 +29,7 @@ def test_K5_a_record_expires(client, name):
     until(lambda: client.records.get(name) is None)
 
 
+@pytest.mark.real
 def test_K3_the_server_checks_a_guard(client, server, proxy, name):
     with claviger.connect(proxy.url) as cut_off:
         lease = cut_off.lock(name + " ü=&,", ttl=3600).acquire()
@@ -46,6 +47,7 @@ def test_O1_one_caller_runs_and_all_get_the_result(client, name, threads):
     assert sum(outcome.ran for outcome in outcomes) == 1 and {outcome.text for outcome in outcomes} == {"ü1"}
 
 
+@pytest.mark.real
 def test_O2_python_and_the_command_share_attempts_and_successes(client, server, name):
     key = "v/4%2 ü"
     with pytest.raises(ZeroDivisionError):
@@ -59,6 +61,7 @@ def test_O2_python_and_the_command_share_attempts_and_successes(client, server, 
     assert (ran.returncode, ran.stdout) == (0, "")
 
 
+@pytest.mark.real
 def test_O5_python_and_the_command_share_a_period(client, server, name):
     job = client.once_per(name, "month")
     assert server.command("run", "--once-per", "month", name, "--", "echo", "ran").stdout == "ran\n"
@@ -71,6 +74,7 @@ def test_O5_the_keys_of_periods():
     assert keys == ["2026-12-31T18Z", "2027-01-01", "2026-W53", "2027-01"]
 
 
+@pytest.mark.real
 def test_O4_a_task_that_lost_its_lock_records_no_success(client, server, name):
     def task(attempt):
         server.command("unlock", name, "--all", "--now")

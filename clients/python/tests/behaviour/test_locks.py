@@ -68,6 +68,7 @@ def test_S15_a_minimum_time_outlasts_the_block(client, name):
     assert client.lock(name).try_acquire() is None
 
 
+@pytest.mark.real
 def test_a_revocation_is_an_event_a_callback_and_an_exception(client, server, name):
     told = queue.Queue()
     lock = client.lock(name, ttl=3600, on_lost=told.put)
@@ -84,7 +85,7 @@ def test_a_revocation_is_an_event_a_callback_and_an_exception(client, server, na
 
 def test_closing_withdraws_and_releases(client, server, name, threads):
     lease = client.lock(name).acquire()
-    with claviger.connect(server.url) as other:
+    with server.connect() as other:
         waiting = threads.submit(other.lock(name).acquire)
         until(lambda: server.waiters(name))
     assert isinstance(waiting.exception(LIMIT), claviger.RejectedError) and server.waiters(name) == 0

@@ -1,0 +1,135 @@
+"""gevent, eventlet, signals, frozen clocks, pickling and the end of the interpreter."""
+
+import pickle
+import time
+
+import claviger
+import freezegun
+import pytest
+import time_machine
+from claviger.testing import MemoryServer
+from servers import LIMIT, until
+
+PATCHES = {
+    "gevent": "import gevent as green, gevent.monkey; gevent.monkey.patch_all()",
+    "eventlet": "import eventlet as green; green.monkey_patch()",
+}
+
+
+def succeeds(process):
+    output, errors = process.communicate(timeout=LIMIT)
+    assert process.returncode == 0 and "Traceback" not in errors, errors
+    return output
+
+
+@pytest.mark.parametrize(("library", "order"), [("gevent", "first"), ("gevent", "later"), ("eventlet", "first")])
+def test_S1_greenlets_neither_continue_a_call_in_a_child_nor_stop_renewals(server, name, start, library, order):
+    code = """
+        import threading
+        client, name = claviger.connect(sys.argv[1]), sys.argv[2]
+        seen, called = [], threading.Event()
+
+        def wait():
+            try:
+                with client.lock(name):
+                    seen.append("entered")
+            except claviger.RejectedError as failure:
+                seen.append(str(failure))
+
+        with client.lock(name, ttl=4) as lease:
+            waiter = green.spawn(wait)
+            time.sleep(0.2)
+            if (child := os.fork()) == 0:
+                while not seen:
+                    time.sleep(0.05)
+                assert client.lock(name + "/child").try_acquire()
+                os._exit(0 if "before a fork" in seen[0] else 1)
+            block(4.2)
+            assert lease.valid
+        waiter.join() if hasattr(waiter, "join") else waiter.wait()
+        assert seen == ["entered"] and os.waitpid(child, 0)[1] == 0
+        client.lock(name, on_lost=lambda _: called.set()).acquire()
+        client.close()
+        assert called.wait(30)
+        """
+    first = "from time import sleep as block\n" + ("import claviger\n" if order == "later" else "") + PATCHES[library]
+    succeeds(start(code, server.url, name, first=first))
+
+
+def test_S9_a_storm_of_signals_that_raise_leaves_nothing(server, name, start):
+    code = """
+        import random, signal
+        lock, is_armed = claviger.connect(sys.argv[1]).lock(sys.argv[2], ttl=3600, timeout=30), False
+
+        def interrupt(_, frame):
+            if is_armed and "claviger" in frame.f_code.co_filename:
+                raise KeyboardInterrupt
+
+        signal.signal(signal.SIGALRM, interrupt)
+        random.seed(1)
+        for _ in range(150):
+            signal.setitimer(signal.ITIMER_REAL, random.uniform(1e-5, 5e-3), random.uniform(1e-4, 1e-3))
+            try:
+                is_armed = True
+                with lock:
+                    pass
+            except KeyboardInterrupt:
+                pass
+            is_armed = False
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            with lock:
+                pass
+        """
+    succeeds(start(code, server.url, name))
+
+
+@pytest.mark.parametrize("registered", ["before the import", "before connect", "in a thread"])
+def test_a_lock_works_while_the_interpreter_exits(server, name, start, registered):
+    first = f"""
+def last():
+    with (globals().get("client") or claviger.connect(sys.argv[1])).lock(sys.argv[2]) as lease:
+        print(lease.valid)
+import atexit, threading
+if {registered == "in a thread"}:
+    threading.Thread(target=lambda: threading.main_thread().join() or last()).start()
+elif {registered == "before the import"}:
+    atexit.register(last)
+"""
+    code = "client = claviger.connect(sys.argv[1]); client.records.get('a')"
+    if registered == "before connect":
+        code = "atexit.register(last)"
+    assert succeeds(start(code, server.url, name, first=first)) == "True\n" and server.is_free(name)
+
+
+@pytest.mark.parametrize("freeze", [freezegun.freeze_time, time_machine.travel])
+def test_a_lock_is_kept_while_a_test_moves_the_clocks(client, name, freeze):
+    with client.lock(name) as before, freeze("2020-01-01"), client.lock(name + "/inside") as inside:
+        with freeze("2040-01-01"):
+            time.sleep(0.1)
+            assert before.valid and inside.valid
+            with pytest.raises(claviger.LockBusyError):
+                client.lock(name, timeout=0.05).acquire()
+
+
+def test_a_lock_is_pickled_without_its_leases_and_never_with_a_password(client, server, name):
+    lock = client.lock(name)
+    with lock:
+        assert pickle.loads(pickle.dumps(lock)).try_acquire() is None
+    secret = claviger.connect(server.url, password="secret")
+    for each in secret.lock(name), secret.pool(name, ["a"]), secret.records:
+        with pytest.raises(TypeError, match="has a password"):
+            pickle.dumps(each)
+
+
+def test_advance_ends_waits_and_periods_but_no_lease(name, threads):
+    with MemoryServer() as server:
+        client, told = server.connect(), []
+        job = client.once_per(name + "/job", "hour")
+        lease = client.lock(name, on_lost=told.append).acquire()
+        waiting = threads.submit(client.lock(name, timeout=3000).acquire)
+        until(lambda: server.waiters(name))
+        assert job.run(lambda _: None)
+        server.advance(3600)
+        assert isinstance(waiting.exception(LIMIT), claviger.LockBusyError) and job.run(lambda _: None) and lease.valid
+        server.lose(lease)
+        assert told == [lease] and lease.lost and not server.is_held(name)
