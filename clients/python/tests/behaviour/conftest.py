@@ -12,14 +12,14 @@ class InMemory(MemoryServer):
 
 
 def pytest_generate_tests(metafunc):
-    if "server" in metafunc.fixturenames:
+    if "server_kind" in metafunc.fixturenames:
         kinds = ["real"] if metafunc.definition.get_closest_marker("real") else ["real", "memory"]
-        metafunc.parametrize("server", kinds, indirect=True)
+        metafunc.parametrize("server_kind", kinds)
 
 
 @pytest.fixture
-def server(request):
-    if request.param == "real":
+def server(request, server_kind):
+    if server_kind == "real":
         yield request.getfixturevalue("server")
     else:
         with InMemory() as started:
