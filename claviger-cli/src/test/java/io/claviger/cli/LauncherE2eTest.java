@@ -209,12 +209,16 @@ class LauncherE2eTest {
         Files.writeString(home.resolve("lib/commit"), "0a1b2c3d\n");
         assertThat(run(home, Map.of(), "claviger", "--version").await().out())
                 .isEqualTo("claviger " + number + " (0a1b2c3d)\n");
-        String[] serve = {"serve", "--volatile", "--text-port=0", "--grpc-port=off", "--http-port=off", "--ipc-socket=off"};
+        String[] serve = {
+            "serve", "--volatile", "--text-port=0", "--grpc-port=off", "--http-port=off", "--ipc-socket=off"
+        };
         try (Program server = run(home, Map.of(), "claviger", serve)) {
             String url = "--url=127.0.0.1:" + server.awaitOut("ready\n").port("text 127\\.0\\.0\\.1:(\\d+)");
             assertThat(run(HOME, Map.of(), "claviger", "status", url).await().out())
                     .contains("version      " + number + " (0a1b2c3d)\n");
-            assertThat(run(HOME, Map.of(), "claviger", "status", url, "--json").await().out())
+            assertThat(run(HOME, Map.of(), "claviger", "status", url, "--json")
+                            .await()
+                            .out())
                     .containsIgnoringWhitespaces("\"version\":\"" + number + "\",\"commit\":\"0a1b2c3d\"");
         }
 

@@ -216,6 +216,9 @@ public final class RemoteAdmin implements AutoCloseable {
     /** Timeout for a response. */
     private static final long ANSWER_NANOS = 30_000_000_000L;
 
+    /** The leader gives the nodes about two minutes, and may have to finish an earlier comparison first. */
+    private static final long COMPARE_NANOS = 300_000_000_000L;
+
     private static final int NO_WAITERS = 0;
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
@@ -368,6 +371,44 @@ public final class RemoteAdmin implements AutoCloseable {
         return nodes(NodesSeen.of(failure));
     }
 
+    /**
+     * Returns the nodes like {@link #nodes()}, with their versions.
+     *
+     * @throws RejectedException if the server is not a node of a cluster
+     */
+    public List<NodeDetails> nodeDetails() {
+        Response.Nodes answer = (Response.Nodes) servers.query(ManageNodes::list, MemberRequests.LIMIT_NANOS);
+        requireNoProblem(answer.problem());
+        return NodeDetails.of(answer.nodes());
+    }
+
+    /** Returns the nodes like {@link #nodesOf}, with their versions. Does not block. */
+    public static List<NodeDetails> nodeDetailsOf(UnavailableException failure) {
+        return NodeDetails.of(NodesSeen.of(failure));
+    }
+
+    /**
+     * Makes the nodes of the cluster compare digests of their stored states after the same log entry. Other clients continue meanwhile.
+     * <b>Blocks</b> for about as long as a snapshot takes, and for five minutes at most.
+     *
+     * @throws RejectedException if the server is not a node of a cluster, or if the leader is older than 0.2.0 or has just changed
+     */
+    public StateComparison compareStates() {
+        // An older leader closes the connection at a request that it does not know.
+        if (nodeDetails().stream().allMatch(node -> node.version().isEmpty())) {
+            throw new RejectedException("the leader runs 0.1.0, which cannot compare states. Upgrade it first");
+        }
+        Response.Comparison answer = (Response.Comparison) servers.query(Request.CompareStates::new, COMPARE_NANOS);
+        requireNoProblem(answer.problem());
+        return StateComparison.of(answer);
+    }
+
+    private static void requireNoProblem(String problem) {
+        if (!problem.isEmpty()) {
+            throw new RejectedException(problem);
+        }
+    }
+
     /** Adds a member like {@link #letIn(String, String, Consumer)}, without reports of its progress. */
     public List<Node> letIn(String node, String address) {
         return letIn(node, address, progress -> {});
@@ -407,9 +448,7 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private static List<Node> nodesIn(Response response) {
         Response.Nodes answer = (Response.Nodes) response;
-        if (!answer.problem().isEmpty()) {
-            throw new RejectedException(answer.problem());
-        }
+        requireNoProblem(answer.problem());
         return nodes(answer.nodes());
     }
 

@@ -143,8 +143,37 @@ public sealed interface Response {
      *
      * @param address its address for the other nodes
      * @param state what it does, for display
+     * @param version its version of Claviger; empty if that is unknown. Older servers send none
+     * @param commit the commit of its build; empty if that is unknown
+     * @param differs whether a comparison has found that its state differs from that of the majority
      */
-    record Node(String name, String address, String state) {}
+    record Node(String name, String address, String state, String version, String commit, boolean differs) {
+        /** Describes a node of an unknown version. */
+        public Node(String name, String address, String state) {
+            this(name, address, state, "", "", false);
+        }
+    }
+
+    /**
+     * The response to {@link Request.CompareStates}.
+     *
+     * @param index the log entry after which the states were compared
+     * @param problem why nothing was compared; empty if there is none
+     */
+    record Comparison(long sequence, long index, List<NodeDigest> nodes, String problem) implements Response {}
+
+    /**
+     * A member in a {@link Comparison}.
+     *
+     * @param result one of the constants. Any other text counts as {@link #UNKNOWN}
+     * @param digest empty if the node has computed none
+     * @param reason why the result is unknown, for display
+     */
+    record NodeDigest(String name, String result, String digest, String reason) {
+        public static final String EQUAL = "equal";
+        public static final String DIFFERENT = "different";
+        public static final String UNKNOWN = "unknown";
+    }
 
     /** An address on which the server listens, with its protocol and its number of connections. */
     record ListeningPort(String protocol, String address, int connections) {}

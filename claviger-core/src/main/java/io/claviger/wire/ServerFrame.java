@@ -48,6 +48,7 @@ public record ServerFrame(long applied, List<Response> responses) {
     private static final int STATUS = OPENED + 9;
     private static final int HISTORY = OPENED + 10;
     private static final int NODES = OPENED + 11;
+    private static final int COMPARISON = OPENED + 12;
 
     /** Starts a frame. Returns its position, which is an argument of {@link #end}. */
     public static int begin(long applied, ByteWriter out) {
@@ -131,10 +132,36 @@ public record ServerFrame(long applied, List<Response> responses) {
                 out.writeText(node.state());
             });
             out.writeText(nodes.problem());
+            writeDetails(nodes.nodes(), out);
+        } else if (response instanceof Response.Comparison comparison) {
+            out.writeByte(COMPARISON);
+            out.writeNumber(comparison.index());
+            out.writeAll(comparison.nodes(), node -> {
+                out.writeText(node.name());
+                out.writeText(node.result());
+                out.writeText(node.digest());
+                out.writeText(node.reason());
+            });
+            out.writeText(comparison.problem());
         } else if (response instanceof History history) {
             out.writeByte(HISTORY);
             out.writeAll(history.events(), event -> write(event, out));
             out.writeFlag(history.more());
+        }
+    }
+
+    /** Appends the fields that released clients skip. They follow the place of a denial, which comes without nodes. */
+    private static void writeDetails(List<Node> nodes, ByteWriter out) {
+        if (nodes.isEmpty()) {
+            return;
+        }
+        out.writeText("");
+        for (Node node : nodes) {
+            int part = out.beginPart();
+            out.writeText(node.version());
+            out.writeText(node.commit());
+            out.writeFlag(node.differs());
+            out.endPart(part);
         }
     }
 
@@ -226,7 +253,7 @@ public record ServerFrame(long applied, List<Response> responses) {
             int type = part.readByte();
             if (EventCodec.isKnown(type)) {
                 responses.add(new Told(sequence, EventCodec.read(type, session, part)));
-            } else if (type >= OPENED && type <= NODES) {
+            } else if (type >= OPENED && type <= COMPARISON) {
                 Response answer = readAnswer(type, sequence, part);
                 String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";
                 if (answer instanceof Status status && part.remaining() > 0) {
@@ -256,12 +283,31 @@ public record ServerFrame(long applied, List<Response> responses) {
             case SESSIONS -> new Sessions(sequence, in.readAll(() -> readSession(in)), in.readFlag());
             case STATUS -> new Status(sequence, readState(in));
             case HISTORY -> new History(sequence, in.readAll(() -> readEvent(in)), in.readFlag());
-            default ->
-                new Nodes(
+            case COMPARISON ->
+                new Response.Comparison(
                         sequence,
-                        in.readAll(() -> new Node(in.readText(), in.readText(), in.readText())),
+                        in.readNumber(),
+                        in.readAll(() ->
+                                new Response.NodeDigest(in.readText(), in.readText(), in.readText(), in.readText())),
                         in.readText());
+            default -> readNodes(sequence, in);
         };
+    }
+
+    private static Nodes readNodes(long sequence, ByteReader in) {
+        List<Node> nodes = in.readAll(() -> new Node(in.readText(), in.readText(), in.readText()));
+        String problem = in.readText();
+        if (nodes.isEmpty() || in.remaining() == 0) {
+            return new Nodes(sequence, nodes, problem);
+        }
+        in.readText(); // The empty denial.
+        List<Node> detailed = new ArrayList<>();
+        for (Node node : nodes) {
+            ByteReader part = in.readPart();
+            detailed.add(new Node(
+                    node.name(), node.address(), node.state(), part.readText(), part.readText(), part.readFlag()));
+        }
+        return new Nodes(sequence, List.copyOf(detailed), problem);
     }
 
     private static LockView readLock(ByteReader in) {

@@ -34,7 +34,8 @@ class DenialFramesTest {
 
     @Test
     void aCommitIsNoDenial() {
-        Response.ServerState state = new Response.ServerState("1.2.3", 0, "", 0, 0, 0, 0, 0, 0, List.of(), 0, 0, List.of());
+        Response.ServerState state =
+                new Response.ServerState("1.2.3", 0, "", 0, 0, 0, 0, 0, 0, List.of(), 0, 0, List.of());
         Response.Status withCommit = new Response.Status(1, state, "0a1b2c3d");
 
         assertThat(read(withCommit)).containsExactly(withCommit);

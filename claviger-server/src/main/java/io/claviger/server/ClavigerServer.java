@@ -1,6 +1,5 @@
 package io.claviger.server;
 
-import io.claviger.wire.Version;
 import io.claviger.engine.EngineObserver;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.admin.ClusterControl;
@@ -15,6 +14,7 @@ import io.claviger.server.security.NodeAuthority;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.VolatileSequencer;
 import io.claviger.tls.BadSecurityFileException;
+import io.claviger.wire.Version;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;

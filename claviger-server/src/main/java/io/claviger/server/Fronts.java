@@ -1,6 +1,5 @@
 package io.claviger.server;
 
-import io.claviger.wire.Version;
 import io.claviger.internal.Reasons;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.access.AccessRules;
@@ -27,6 +26,7 @@ import io.claviger.server.text.TextFront;
 import io.claviger.server.wire.LocalSocket;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.server.wire.SocketFileException;
+import io.claviger.wire.Version;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;

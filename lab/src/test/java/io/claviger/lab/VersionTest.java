@@ -18,7 +18,10 @@ class VersionTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
     private static final String SCRIPT = "deploy/set-version";
     private static final List<String> WITH_VERSION = List.of(
-            "README.md", "clients/python/src/claviger/__init__.py", "deploy/helm/Chart.yaml", "deploy/helm/values.yaml");
+            "README.md",
+            "clients/python/src/claviger/__init__.py",
+            "deploy/helm/Chart.yaml",
+            "deploy/helm/values.yaml");
 
     private record Result(int status, String output) {}
 
@@ -50,7 +53,8 @@ class VersionTest {
     void aPlaceThatDiffersIsNamed() throws Exception {
         copyFiles();
         Path chart = copy.resolve("deploy/helm/Chart.yaml");
-        Files.writeString(chart, Files.readString(chart).replace("appVersion: " + Version.number(), "appVersion: 0.0.1"));
+        Files.writeString(
+                chart, Files.readString(chart).replace("appVersion: " + Version.number(), "appVersion: 0.0.1"));
 
         Result result = setVersion(copy, "--check");
 
@@ -75,7 +79,8 @@ class VersionTest {
         List<Path> files = Stream.of(Stream.of("pom.xml"), modules, WITH_VERSION.stream())
                 .flatMap(names -> names.map(Path::of))
                 .toList();
-        for (Path file : Stream.concat(files.stream(), Stream.of(Path.of(SCRIPT))).toList()) {
+        for (Path file :
+                Stream.concat(files.stream(), Stream.of(Path.of(SCRIPT))).toList()) {
             Files.createDirectories(copy.resolve(file).getParent());
             Files.copy(ROOT.resolve(file), copy.resolve(file));
         }

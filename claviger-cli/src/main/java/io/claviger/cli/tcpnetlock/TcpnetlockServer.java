@@ -2,12 +2,12 @@ package io.claviger.cli.tcpnetlock;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.wire.Version;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
+import io.claviger.wire.Version;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Map;

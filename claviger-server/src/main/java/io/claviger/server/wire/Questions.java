@@ -1,6 +1,5 @@
 package io.claviger.server.wire;
 
-import io.claviger.wire.Version;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Limits;
 import io.claviger.engine.LockMachine;
@@ -21,6 +20,7 @@ import io.claviger.wire.Response;
 import io.claviger.wire.Response.ListeningPort;
 import io.claviger.wire.Response.ServerState;
 import io.claviger.wire.Shortage;
+import io.claviger.wire.Version;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -69,7 +69,8 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
             } else if (question instanceof Request.ReadHistory read) {
                 return history(read);
             }
-            return new Response.Status(question.sequence(), state(machine), Version.commit().orElse(""));
+            return new Response.Status(
+                    question.sequence(), state(machine), Version.commit().orElse(""));
         };
     }
 
