@@ -1,7 +1,6 @@
 package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
-import io.claviger.engine.Command;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request.ManageNodes;
@@ -62,7 +61,7 @@ final class MemberChanges {
         Sequencer leading = sequencer;
         return leading == null
                 ? CompletableFuture.failedFuture(new RejectedExecutionException("this node does not lead"))
-                : leading.submit(new Command.Tick());
+                : leading.confirmChange();
     }
 
     /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */

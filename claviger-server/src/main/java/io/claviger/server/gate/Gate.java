@@ -64,7 +64,7 @@ public final class Gate {
 
     /** Writes an entry that changes nothing, for a health check. Completes if the server can confirm a change now. */
     public CompletionStage<Event.Reply> confirmChange() {
-        return sequencer.submit(new Command.Tick());
+        return sequencer.confirmChange();
     }
 
     /**

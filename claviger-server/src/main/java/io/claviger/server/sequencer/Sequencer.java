@@ -45,6 +45,11 @@ public interface Sequencer extends AutoCloseable {
                 new RejectedExecutionException(outage().orElse("this sequencer cannot check permissions")));
     }
 
+    /** Applies a command that changes nothing and needs no permission. Completes if a change can be confirmed now. */
+    default CompletionStage<Event.Reply> confirmChange() {
+        return submit(new Command.Tick());
+    }
+
     /**
      * Returns how much memory the unanswered commands of one connection may take now, counted by {@link CommandBytes}.
      * Beyond that, a front submits no further request of the connection until it has a reply. A connection without
