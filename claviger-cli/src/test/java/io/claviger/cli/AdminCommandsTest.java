@@ -14,8 +14,7 @@ import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.claviger.testkit.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -450,10 +449,7 @@ class AdminCommandsTest {
     @Test
     @Tag("full")
     void whatIsNoServerIs125OrTwo_inOneLine() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         for (String command : List.of("ls", "status", "sessions", "top", "bench")) {
             Result gone = run(command, "--url", "claviger://127.0.0.1:" + port, "--connect-timeout", "1s");
             assertThat(gone)

@@ -15,12 +15,11 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.security.Security;
+import io.claviger.testkit.FreePorts;
 import io.claviger.wire.HistoryEvent;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -122,7 +121,7 @@ class ClusterPermissionsE2eTest {
 
     private void start() throws Exception {
         for (String node : NODES) {
-            members.put(node, new ServerAddress("127.0.0.1", freePort()));
+            members.put(node, new ServerAddress("127.0.0.1", FreePorts.next()));
         }
         for (String node : NODES) {
             Identities.write(file(node), "allow: {all: [lock], " + node + ": [lock]}");
@@ -146,12 +145,6 @@ class ClusterPermissionsE2eTest {
 
     private Path file(String node) {
         return folder.resolve(node + ".yaml");
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return probe.getLocalPort();
-        }
     }
 
     private RemoteConfig as(String identity, String node) {

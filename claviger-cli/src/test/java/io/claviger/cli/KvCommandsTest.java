@@ -12,8 +12,7 @@ import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.claviger.testkit.FreePorts;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -294,10 +293,7 @@ class KvCommandsTest {
 
     @Test
     void noServerIs125_inOneLine() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         Result result =
                 fails(125, "kv", "put", "--url", "claviger://127.0.0.1:" + port, "--connect-timeout=300ms", "k", "x");
         assertThat(result.err()).contains("127.0.0.1:" + port).hasLineCount(1);

@@ -7,8 +7,7 @@ import io.claviger.LockClient;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.claviger.testkit.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -127,10 +126,7 @@ class RunServerE2eTest {
 
     @Test
     void noServerIs125_inOneLine() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         Program.Result result = claviger(
                         "run", "--url", "claviger://127.0.0.1:" + port, "--connect-timeout", "500ms", "n", "--", "true")
                 .await();

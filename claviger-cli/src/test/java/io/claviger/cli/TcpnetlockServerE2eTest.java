@@ -2,6 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.testkit.FreePorts;
 import io.claviger.testkit.UnknownHost;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -40,10 +41,7 @@ class TcpnetlockServerE2eTest {
 
     @Test
     void quietWithoutInfo() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         try (Program server = server("--port", String.valueOf(port))) {
             while (true) {
                 try {

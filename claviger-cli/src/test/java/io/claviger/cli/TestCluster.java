@@ -12,16 +12,13 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
+import io.claviger.testkit.FreePorts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -36,7 +33,6 @@ final class TestCluster implements AutoCloseable {
     private final Map<String, ClavigerServer> running = new TreeMap<>();
     private final Map<String, ServerAddress> members = new TreeMap<>();
     private final Map<String, Integer> ports = new TreeMap<>();
-    private final Set<Integer> used = new HashSet<>();
     private final List<String> messages = new CopyOnWriteArrayList<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.claviger.server.cluster");
     private final AppenderBase<ILoggingEvent> collector = new AppenderBase<>() {
@@ -56,18 +52,8 @@ final class TestCluster implements AutoCloseable {
     /** Chooses new addresses for nodes. Each node uses the newest addresses from its next start on. */
     void move(String... names) throws IOException {
         for (String name : names) {
-            members.put(name, new ServerAddress("127.0.0.1", freePort()));
-            ports.put(name, freePort());
-        }
-    }
-
-    private int freePort() throws IOException {
-        while (true) {
-            try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                if (used.add(probe.getLocalPort())) {
-                    return probe.getLocalPort();
-                }
-            }
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
+            ports.put(name, FreePorts.next());
         }
     }
 

@@ -12,10 +12,10 @@ import io.claviger.kv.Value;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
+import io.claviger.testkit.FreePorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -50,14 +50,8 @@ class ClusterE2eTest {
 
     ClusterE2eTest() throws IOException {
         for (String name : NAMES) {
-            members.put(name, new ServerAddress("127.0.0.1", freePort()));
-            ports.put(name, freePort());
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return probe.getLocalPort();
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
+            ports.put(name, FreePorts.next());
         }
     }
 
@@ -193,8 +187,8 @@ class ClusterE2eTest {
         for (String name : NAMES) {
             start(name);
         }
-        members.put("d", new ServerAddress("127.0.0.1", freePort()));
-        ports.put("d", freePort());
+        members.put("d", new ServerAddress("127.0.0.1", FreePorts.next()));
+        ports.put("d", FreePorts.next());
         try (LockClient client = connect();
                 Lease lease = client.lock("migrate").acquire();
                 RemoteAdmin admin = RemoteConfig.parse(uri()).connectAdmin()) {
@@ -251,7 +245,7 @@ class ClusterE2eTest {
     void nodesThatNameOtherMembersFoundNoCluster() throws Exception {
         start("a");
         start("b");
-        members.put("c", new ServerAddress("127.0.0.1", freePort()));
+        members.put("c", new ServerAddress("127.0.0.1", FreePorts.next()));
         start("c");
         assertThatThrownBy(() -> LockClient.connect("claviger://127.0.0.1:" + port("a") + "?connect-timeout=4s"))
                 .isInstanceOf(UnavailableException.class);

@@ -11,6 +11,7 @@ import io.claviger.kv.Value;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
+import io.claviger.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -60,11 +61,8 @@ class ClusterMembersE2eTest {
     /** Gives the nodes new addresses, and starts them. */
     private void startAnywhere(String... names) throws Exception {
         for (String name : names) {
-            try (ServerSocket forNodes = listen();
-                    ServerSocket forClients = listen()) {
-                members.put(name, new ServerAddress("127.0.0.1", forNodes.getLocalPort()));
-                ports.put(name, forClients.getLocalPort());
-            }
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
+            ports.put(name, FreePorts.next());
         }
         for (String name : names) {
             start(name, name);

@@ -13,6 +13,7 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
+import io.claviger.testkit.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -124,10 +125,7 @@ class ConnectErrorsTest {
 
     @Test
     void closedPort() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0)) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         assertThat(trouble(RemoteConfig.builder(), port, RETRYING))
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("localhost:" + port)

@@ -15,8 +15,7 @@ import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.claviger.testkit.FreePorts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,9 +51,7 @@ class RemoteAdminTest {
     }
 
     private static String nobody() throws Exception {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return "127.0.0.1:" + free.getLocalPort();
-        }
+        return "127.0.0.1:" + FreePorts.next();
     }
 
     private static RemoteAdmin admin(String hosts) {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import org.jspecify.annotations.Nullable;
 
@@ -13,17 +12,8 @@ import org.jspecify.annotations.Nullable;
  * port, so connections to it are refused. Not thread-safe.
  */
 final class ReservedPort {
-    private final InetSocketAddress address;
+    private final InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
     private @Nullable Socket guard;
-
-    /** Finds a free port, but does not reserve it yet. */
-    ReservedPort() {
-        try (ServerSocket found = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            address = (InetSocketAddress) found.getLocalSocketAddress();
-        } catch (IOException none) {
-            throw new UncheckedIOException("no free port on the loopback interface", none);
-        }
-    }
 
     InetSocketAddress address() {
         return address;

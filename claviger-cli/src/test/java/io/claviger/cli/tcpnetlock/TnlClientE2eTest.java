@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
+import io.claviger.testkit.FreePorts;
 import io.claviger.testkit.UnknownHost;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -31,10 +30,7 @@ class TnlClientE2eTest {
 
     @Test
     void refusedConnectionIs2() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         assertThat(InJvm.tnlClient(Map.of(), "--port=" + port, "n"))
                 .isEqualTo(new InJvm(2, "", "[Errno 111] Connection refused. Server: 'localhost:" + port + "'\n"));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.claviger.cli.process.ToolProcess;
+import io.claviger.testkit.FreePorts;
 import io.claviger.testkit.UnknownHost;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -191,10 +192,7 @@ class TnlDoE2eTest {
 
     @Test
     void refusedConnectionIs125() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         assertThat(InJvm.tnlDo(Map.of(), "--port=" + port, "--retry=3", "true"))
                 .isEqualTo(new InJvm(
                         125, "", "ERROR:tcpnetlock.cli.tnl_do:Connection refused. Server: 'localhost:" + port + "'\n"));

@@ -6,11 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.testkit.FreePorts;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -42,9 +41,7 @@ class NodePortTest {
     NodePortTest() throws IOException {}
 
     private static ServerAddress freeAddress() throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return new ServerAddress("localhost", free.getLocalPort());
-        }
+        return new ServerAddress("localhost", FreePorts.next());
     }
 
     private NodePort open(String peer, ServerAddress at, @Nullable NodeTls tls) throws IOException {

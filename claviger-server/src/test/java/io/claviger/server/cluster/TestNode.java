@@ -8,10 +8,9 @@ import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.log.FaultyDisk;
 import io.claviger.server.sequencer.Sequencer;
+import io.claviger.testkit.FreePorts;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,9 +43,7 @@ final class TestNode implements RaftLog.Elections {
     private volatile @Nullable Sequencer sequencer;
 
     TestNode(Path folder, String name) throws IOException {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            member = new Member(name + "-1", new ServerAddress("127.0.0.1", free.getLocalPort()));
-        }
+        member = new Member(name + "-1", new ServerAddress("127.0.0.1", FreePorts.next()));
         directory = Files.createDirectories(folder.resolve(name).resolve("cluster"));
     }
 

@@ -7,6 +7,7 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.RelayedClients;
+import io.claviger.testkit.FreePorts;
 import io.netty.channel.EventLoopGroup;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
@@ -40,9 +41,7 @@ class TunnelsTest {
     }
 
     private static ServerAddress freeAddress() throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, LOOPBACK)) {
-            return new ServerAddress("127.0.0.1", probe.getLocalPort());
-        }
+        return new ServerAddress("127.0.0.1", FreePorts.next());
     }
 
     private static NodeTls tls(Path folder) throws Exception {

@@ -9,10 +9,9 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TestPki;
+import io.claviger.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -94,7 +92,7 @@ class RelayedIdentitiesE2eTest {
     private void start(Path folder, TestPki pki) throws IOException {
         Map<String, ServerAddress> members = new TreeMap<>();
         for (String name : List.of("a", "b", "c")) {
-            members.put(name, new ServerAddress("127.0.0.1", freePort()));
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
         }
         for (String name : members.keySet()) {
             Path own = Files.createDirectory(folder.resolve(name));
@@ -110,17 +108,6 @@ class RelayedIdentitiesE2eTest {
     }
 
     /** Returns a port below those that the system gives to others in the meantime. */
-    private static int freePort() {
-        while (true) {
-            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
-            try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return probe.getLocalPort();
-            } catch (IOException taken) {
-                // Another port is tried.
-            }
-        }
-    }
-
     /** Repeats a request until it gets an answer. A node closes its connections when the leader changes. */
     private static void await(RestClient client, String path, int status, String text) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);

@@ -11,14 +11,11 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.claviger.testkit.FreePorts;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,22 +29,11 @@ class ClusterConsoleE2eTest extends BrowserTest {
 
     ClusterConsoleE2eTest() {
         for (String name : new String[] {"a", "b", "c"}) {
-            members.put(name, new ServerAddress("127.0.0.1", freePort()));
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
         }
     }
 
     /** Returns a port below those that the system gives to others in the meantime. */
-    private static int freePort() {
-        while (true) {
-            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
-            try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return probe.getLocalPort();
-            } catch (IOException taken) {
-                // Another port is tried.
-            }
-        }
-    }
-
     private ClavigerServer node(String name) throws Exception {
         ClavigerServer node = start(ServerConfig.builder()
                 .dataDirectory(folder.resolve(name))
