@@ -105,12 +105,11 @@ class ChartTest(unittest.TestCase):
             return self.check("helm.sh/hook", answers, "check-nodes", "upgrade", "3")[0]
 
         self.assertEqual(hook(["leads", "follows", "follows"]).returncode, 0)
-        self.assertEqual(hook(["leads  0.2.0 (abc1234)", "follows, state differs  0.2.0", "follows  0.1.0"]).returncode, 0)
+        self.assertEqual(hook(["leads", "follows, state differs", "follows"]).returncode, 0)
         self.assertEqual(hook().returncode, 1)
         for states, advice in [
             (["does not answer", "leads", "follows"], "First repair: n0"),
             (["leads", "follows, disk full", "follows"], "First repair: n1"),
-            (["leads  0.2.0", "follows, disk full  0.2.0", "follows  0.2.0"], "First repair: n1"),
             (["leads"] + 4 * ["follows"], "claviger cluster remove n3"),
         ]:
             result = hook(states)

@@ -9,14 +9,19 @@ import io.claviger.cli.process.ToolProcess;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.StateComparison;
 import io.claviger.client.StateComparison.Verdict;
+import io.claviger.internal.ShellWords;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.server.cluster.JournalDamage;
 import io.claviger.wire.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -129,6 +134,29 @@ class ClusterCheckE2eTest {
                 .contains("{\"name\":\"c\",\"result\":\"unknown\",\"digest\":null,\"reason\":\"it does not answer\"}");
         assertThat(unknown.status()).isEqualTo(3);
         assertThat(cluster.messages()).noneMatch(message -> message.contains(ALARM));
+    }
+
+    @Test
+    void statusKeepsItsThreeColumnsForScripts_andShowsTheVersionsInAColumnOnATerminal() throws Exception {
+        JobServer.assumeLinuxWith("script", "sed");
+        cluster.start(ALL);
+        complete();
+        String status = Program.command("claviger", "cluster", "status", "--url=" + cluster.uri(ALL)).stream()
+                .map(ShellWords::word)
+                .collect(Collectors.joining(" "));
+        String version = Pattern.quote(Version.number()) + "( \\(\\w+\\))?";
+
+        // The pattern is that of check-nodes in the Helm chart of 0.1.0.
+        String healthy = " | sed -nE '1d; s/^(\\S+) +\\S+ +(leads|follows)$/\\1/p'";
+        Program.Result piped =
+                Program.start(Map.of(), List.of("sh", "-c", status + healthy)).await();
+        assertThat(piped.out()).isEqualTo("a\nb\nc\n");
+        assertThat(piped.err()).matches("versions: a %1$s, b %1$s, c %1$s\n".formatted(version));
+
+        assertThat(Program.start(Map.of(), List.of("script", "-qec", status, "/dev/null"))
+                        .await()
+                        .out())
+                .matches("NODE +ADDRESS +STATE +VERSION\r\n([abc] +\\S+ +(leads|follows) +" + version + "\r\n){3}");
     }
 
     @Test

@@ -265,8 +265,8 @@ class ClusterOutageE2eTest {
         Result status = run("abc", "cluster", "status");
         assertThat(status.status()).isEqualTo(125);
         assertThat(status.out())
-                .containsPattern(
-                        "a +\\S+ +does not answer +-\nb +\\S+ +has no leader +\\d.*\nc +\\S+ +does not answer");
+                .containsPattern("a +\\S+ +does not answer\nb +\\S+ +has no leader\nc +\\S+ +does not answer\n");
+        assertThat(status.err()).containsPattern("^versions: a unknown, b \\d.*, c unknown\n");
         Result job = run("abc", "run", "nightly", "--", "true");
         assertThat(job.status()).isEqualTo(125);
         Result doctor = run("abc", "doctor");

@@ -10,7 +10,7 @@ import io.claviger.cli.options.Command;
             "Show, add, replace and remove the nodes of a cluster.",
             "",
             "  claviger cluster status                     which node is the leader",
-            "  claviger cluster check                      whether all nodes have the same state",
+            "  claviger cluster check                      whether the states are equal",
             "  claviger cluster replace c                  after c has lost its disk",
             "  claviger cluster add d=lock4                a new node",
             "  claviger cluster remove d                   a node that you no longer need",

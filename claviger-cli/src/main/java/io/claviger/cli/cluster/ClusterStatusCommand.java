@@ -10,10 +10,12 @@ import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Table.Align;
 import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.TerminalText;
 import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code claviger cluster status}: shows the nodes of a cluster. */
@@ -22,7 +24,9 @@ import java.util.stream.Stream;
         header = {"Show the nodes of the cluster, their versions, and which one is the leader.", ""},
         usage = "claviger cluster status [options]",
         description =
-                "Without a leader, it shows the nodes as a running one sees them, says why, and ends with status 125.")
+                "Without a leader, it shows the nodes as a running one sees them, says why, and ends with status 125."
+                        + " If the output is not a terminal, the table has the columns NODE, ADDRESS and STATE, and the"
+                        + " versions go to standard error.")
 final class ClusterStatusCommand extends ClusterAdminCommand {
     private static final List<Column> COLUMNS = Stream.of("NODE", "ADDRESS", "STATE", "VERSION")
             .map(title -> new Column(title, Align.LEFT))
@@ -71,13 +75,27 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
             Json.printList(out(), "nodes", each -> nodes.forEach(node -> each.accept(json(node))));
             return;
         }
-        Table table = new Table(COLUMNS, columns());
+        int width = columns();
+        boolean isTerminal = width != Table.UNLIMITED;
+        // Scripts, such as the Helm chart of 0.1.0, expect the state at the end of the line.
+        int shown = isTerminal ? COLUMNS.size() : COLUMNS.size() - 1;
+        Table table = new Table(COLUMNS.subList(0, shown), width);
         for (NodeDetails node : nodes) {
-            String version = node.version().orElse("-")
-                    + node.commit().map(commit -> " (" + commit + ")").orElse("");
-            table.add(out(), List.of(node.name(), node.address(), node.state(), version));
+            List<String> cells = List.of(node.name(), node.address(), node.state(), version(node));
+            table.add(out(), cells.subList(0, shown));
         }
         table.finish(out());
+        if (!isTerminal) {
+            err().println(TerminalText.of(nodes.stream()
+                    .map(node -> node.name() + " " + version(node))
+                    .collect(Collectors.joining(", ", "versions: ", ""))));
+            err().flush();
+        }
+    }
+
+    private static String version(NodeDetails node) {
+        return node.version().orElse("unknown")
+                + node.commit().map(commit -> " (" + commit + ")").orElse("");
     }
 
     private static JsonObject json(NodeDetails node) {
