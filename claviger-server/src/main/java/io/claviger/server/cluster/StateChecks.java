@@ -122,7 +122,7 @@ final class StateChecks {
             shared = new CompletableFuture<>();
             next = shared;
             try {
-                var unused = thread.schedule(this::checkNext, GAP_MILLIS, TimeUnit.MILLISECONDS);
+                thread.execute(this::checkNext);
             } catch (RejectedExecutionException closing) {
                 shared.completeExceptionally(closing);
             }
@@ -133,6 +133,12 @@ final class StateChecks {
     }
 
     private void checkNext() {
+        // Not a delay of the task, which would pass during the previous comparison.
+        try {
+            Thread.sleep(GAP_MILLIS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
         CompletableFuture<DigestTally> shared;
         synchronized (this) {
             shared = next;
