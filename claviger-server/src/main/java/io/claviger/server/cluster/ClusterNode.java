@@ -8,6 +8,7 @@ import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
 import io.claviger.server.history.SharedHistory;
+import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Version;
@@ -123,7 +124,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         // The log reports elections as soon as it is open, but this object is not complete yet.
         turns.execute(complete::join);
         try {
-            this.membership = new Membership(config, directory, ports, this::answer, state, new Changes());
+            this.membership = new Membership(config, directory, CallerLog::open, ports, this::answer, state, new Changes());
             this.entries = membership.log();
             this.checks = new StateChecks(directory.peer(), entries);
             this.survey = new NodeSurvey(config, membership, checks, this::report);

@@ -18,6 +18,9 @@ final class Diagnosis {
     /** The question that {@link #members} answers. */
     static final String MEMBERS = "members";
 
+    /** The question whether a node's disk hangs. The answer is a boolean; nodes of 0.1.0 give another one. */
+    static final String DISK_HANGS = "disk hangs";
+
     private final ClusterConfig config;
     private final Membership membership;
     private final RaftLog entries;
@@ -39,7 +42,20 @@ final class Diagnosis {
                 return cause.get();
             }
         }
-        return NextStep.ofMember(config.node(), config.address(), others);
+        List<String> hanging = members.stream()
+                .filter(member -> member.peer().equals(own.peer()) ? entries.isDiskHanging() : hangs(member, others))
+                .map(Member::node)
+                .toList();
+        return NextStep.ofMember(config.node(), config.address(), others, hanging);
+    }
+
+    private boolean hangs(Member member, List<Other> others) {
+        try {
+            return others.contains(new Other(member.node(), NodeState.WITHOUT_LEADER))
+                    && Boolean.parseBoolean(entries.ask(member.address(), DISK_HANGS, Membership.ANSWER_SECONDS));
+        } catch (IOException silent) {
+            return false;
+        }
     }
 
     private List<Other> examine(List<Member> members, Card own) {

@@ -83,6 +83,7 @@ final class Membership {
     Membership(
             ClusterConfig config,
             ClusterDirectory directory,
+            RaftLog.Journals journals,
             Supplier<String> ports,
             UnaryOperator<String> otherAnswers,
             LoggedState state,
@@ -94,7 +95,14 @@ final class Membership {
         this.otherAnswers = otherAnswers;
         this.state = state;
         this.entries = new RaftLog(
-                directory.log(), directory.peer(), config.address(), tls(config), this::answer, state, elections);
+                directory.log(),
+                journals,
+                SnapshotStep.Listener.NONE,
+                new Member(directory.peer(), config.address()),
+                tls(config),
+                this::answer,
+                state,
+                elections);
         this.changes = new MemberChanges(config, this);
         ready.complete(null);
         try {
@@ -183,6 +191,9 @@ final class Membership {
         }
         if (question.equals(Diagnosis.MEMBERS)) {
             return diagnosis().members();
+        }
+        if (question.equals(Diagnosis.DISK_HANGS)) {
+            return String.valueOf(entries.isDiskHanging());
         }
         if (question.startsWith(Diagnosis.QUESTION)) {
             return diagnosis().answer(question);

@@ -24,20 +24,26 @@ final class NextStep {
 
     private NextStep() {}
 
-    /** Explains why a member finds no leader. */
-    static String ofMember(String node, ServerAddress address, List<Other> others) {
+    /** Explains why a member finds no leader. {@code hanging} names the members whose disks hang, which may include this one. */
+    static String ofMember(String node, ServerAddress address, List<Other> others, List<String> hanging) {
         String states = others.stream().map(Other::text).collect(Collectors.joining("; "));
-        return "This node finds no leader: " + states + ". " + stepOfMember(node, address, others);
+        String disks = hanging.stream()
+                .map(name -> "The disk of " + (name.equals(node) ? "this node" : "node " + name) + " hangs. ")
+                .collect(Collectors.joining());
+        return "This node finds no leader: " + states + ". " + disks
+                + stepOfMember(node, address, others, !hanging.isEmpty());
     }
 
-    private static String stepOfMember(String node, ServerAddress address, List<Other> others) {
+    private static String stepOfMember(String node, ServerAddress address, List<Other> others, boolean diskHangs) {
         long members = count(others, NodeState::isMember);
         if (count(others, NodeState.WITHOUT_THIS_NODE::equals) > 0) {
             return "This node was removed or replaced, or adding it has not finished. Stop it, and delete its data"
                     + " directory. To add it instead, run: claviger cluster add " + node + "=" + address;
         }
         if (count(others, NodeState::hasLeader) > 0 || isMajority(1 + members, others)) {
-            return "Check that the other nodes can reach this one at " + address;
+            return diskHangs
+                    ? "A node votes only when its disk has stored the vote. Repair the disk, and start any missing nodes"
+                    : "Check that the other nodes can reach this one at " + address;
         }
         if (isMajority(1 + members + count(others, NodeState.SILENT::equals), others)) {
             return "Start the missing nodes. If they have moved, restart them with all new addresses in --cluster."

@@ -106,33 +106,12 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
      * Reads the journal, and opens the port for other nodes. <b>Blocks</b> until this is done.
      *
      * @param directory the directory of the log
-     * @param self the id of this node in the group
-     * @param address the address at which other nodes reach this one
+     * @param self the id of this node in the group, and the address at which other nodes reach it
      * @param tls the certificates of this node; null = without TLS
      * @param answers answers the questions of other nodes, and may block
      * @param replica applies the entries
      * @throws IOException if the port is in use, or the journal is damaged
      */
-    RaftLog(
-            Path directory,
-            String self,
-            ServerAddress address,
-            @Nullable NodeTls tls,
-            UnaryOperator<String> answers,
-            LoggedState replica,
-            Elections elections)
-            throws IOException {
-        this(
-                directory,
-                CallerLog::open,
-                SnapshotStep.Listener.NONE,
-                new Member(self, address),
-                tls,
-                answers,
-                replica,
-                elections);
-    }
-
     RaftLog(
             Path directory,
             Journals journals,
@@ -238,6 +217,10 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
     /** A snapshot that stays damaged counts as a hanging disk, because version 0.1.0 knows no further state. */
     private DiskState diskState() {
         return snapshotFiles.isDamagedFor(REPAIR_NANOS) ? DiskState.HANGING : storage.diskState();
+    }
+
+    boolean isDiskHanging() {
+        return storage.diskState() == DiskState.HANGING;
     }
 
     boolean isDiskFull() {

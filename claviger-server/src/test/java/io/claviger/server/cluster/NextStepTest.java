@@ -22,7 +22,7 @@ class NextStepTest {
             WITHOUT_THIS_NODE | SILENT            | This node was removed
             """)
     void aMemberWithoutALeaderNamesTheNextStep(NodeState b, NodeState c, String expected) {
-        String message = NextStep.ofMember("a", new ServerAddress("lock1", 7660), others(b, c));
+        String message = NextStep.ofMember("a", new ServerAddress("lock1", 7660), others(b, c), List.of());
         assertThat(message).contains(expected);
         assertThat(message.contains("removed")).isEqualTo(b == NodeState.WITHOUT_THIS_NODE);
     }
