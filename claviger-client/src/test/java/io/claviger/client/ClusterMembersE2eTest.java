@@ -117,6 +117,46 @@ class ClusterMembersE2eTest {
     }
 
     @Test
+    void anEighthNodeIsRefused_butOneOfSevenCanBeReplaced() throws Exception {
+        startAnywhere("a", "b", "c", "d", "e", "f", "g");
+        try (RemoteAdmin admin = administer()) {
+            String lost = followers(admin).get(0);
+            ServerAddress address = Objects.requireNonNull(members.remove(lost));
+            startAnywhere("h");
+            assertThatThrownBy(() -> admin.letIn("h", String.valueOf(members.get("h"))))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContaining("7 nodes at most");
+
+            members.remove("h");
+            members.put(lost, address);
+            stop("h", lost);
+            start(lost, "new");
+            assertThat(admin.letIn(lost, "")).extracting(Node::name).containsExactly("a", "b", "c", "d", "e", "f", "g");
+        }
+    }
+
+    @Test
+    void theRunningLeaderIsNeitherReplacedNorRemoved() throws Exception {
+        startAnywhere("a", "b", "c", "d");
+        try (RemoteAdmin admin = administer()) {
+            // The first node has founded the cluster, and leads it. A second node gets its name.
+            ServerAddress address = Objects.requireNonNull(members.get("a"));
+            ServerAddress other = new ServerAddress("127.0.0.1", FreePorts.next());
+            running.put("leader", Objects.requireNonNull(running.remove("a")));
+            members.put("a", other);
+            ports.put("a", FreePorts.next());
+            start("a", "new");
+
+            assertThatThrownBy(() -> admin.letIn("a", other.toString()))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContaining("node 'a' leads the cluster");
+            assertThatThrownBy(() -> admin.letIn("a", "")).hasMessageContaining("node 'a' is a member already");
+            assertThatThrownBy(() -> admin.remove("a")).hasMessageContaining("node 'a' leads the cluster");
+            assertThat(admin.nodes()).hasSize(4).first().isEqualTo(new Node("a", address.toString(), "leads"));
+        }
+    }
+
+    @Test
     void aDiskIsReplacedAfterAllNodesHaveMoved() throws Exception {
         System.setProperty(SNAPSHOT_BYTES, "20000");
         startAnywhere("a", "b", "c");
