@@ -197,13 +197,13 @@ final class AdminServers {
                     lossIsNoted = false;
                     return opened;
                 } catch (EndedException failed) {
-                    if (failed.ending().refused()) {
+                    last = errors.add(server, failed.ending());
+                    if (last.refused()) {
                         throw failed.toUser();
                     }
                     if (failed.isSilence()) {
                         servers.silent();
                     }
-                    last = errors.add(server, failed.ending());
                     nodes = failed.nodes().isEmpty() ? nodes : failed.nodes();
                 }
             }

@@ -80,7 +80,7 @@ final class ConnectionErrors {
         ConnectFailure reason = failure == TlsFailure.UNTRUSTED_CERTIFICATE
                 ? ConnectFailure.UNTRUSTED_CERTIFICATE
                 : ConnectFailure.OTHER;
-        return new Ending(true, server + ": " + problem, reason);
+        return Ending.ofStranger(server + ": " + problem, reason);
     }
 
     private static String certificateProblem(Throwable failed) {
@@ -139,13 +139,13 @@ final class ConnectionErrors {
                     server
                             + " has too many connections, in all or from this host. Close some, or raise its limit of open files");
         }
-        return new Ending(
-                true,
+        return Ending.ofStranger(
                 isForeign(first)
                         ? server + " is a port for LDLM's clients. Claviger's own clients use another port, by default "
                                 + ServerAddress.DEFAULT_PORT
                         : server + " does not speak Claviger's protocol. Check the port; the default is "
-                                + ServerAddress.DEFAULT_PORT);
+                                + ServerAddress.DEFAULT_PORT,
+                ConnectFailure.OTHER);
     }
 
     private static String line(@Nullable String text) {

@@ -93,8 +93,14 @@ public interface Connector extends AutoCloseable {
      * @param message one line that names the server and the problem
      * @param reason the problem, for code that decides by it
      * @param full whether the server answered, but has no room for this client now
+     * @param stranger whether the refusal is not the word of a Claviger server, but another protocol or a failure of TLS. It is useless
+     *     to try again at once, but a proxy, an address or a certificate may be right again later
      */
-    record Ending(boolean refused, String message, ConnectFailure reason, boolean full) {
+    record Ending(boolean refused, String message, ConnectFailure reason, boolean full, boolean stranger) {
+        public Ending(boolean refused, String message, ConnectFailure reason, boolean full) {
+            this(refused, message, reason, full, false);
+        }
+
         public Ending(boolean refused, String message, ConnectFailure reason) {
             this(refused, message, reason, false);
         }
@@ -102,6 +108,11 @@ public interface Connector extends AutoCloseable {
         /** Returns the ending of a connection to a server that has no room now. A later attempt may succeed. */
         static Ending ofFullServer(String message) {
             return new Ending(false, message, ConnectFailure.OTHER, true);
+        }
+
+        /** Returns the ending of a connection whose other side has not shown that it is the server. */
+        static Ending ofStranger(String message, ConnectFailure reason) {
+            return new Ending(true, message, reason, false, true);
         }
 
         /** Returns why a request could not be sent. */

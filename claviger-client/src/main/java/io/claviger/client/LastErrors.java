@@ -4,27 +4,41 @@ import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
 import io.claviger.internal.ConnectFailure;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Keeps why the last attempt at each server has failed, so that an error names all of them. Not thread-safe. */
 final class LastErrors {
-    private final boolean isCluster;
+    private final long count;
+    private final Set<ServerAddress> strangers = new HashSet<>();
     private final Map<ServerAddress, Ending> byServer = new LinkedHashMap<>();
 
     LastErrors(List<ServerAddress> servers) {
-        this.isCluster = servers.size() > 1;
+        this.count = servers.stream().distinct().count();
     }
 
-    /** Notes a failed attempt, and returns the ending that describes all servers. A refusal stands for itself. */
+    /**
+     * Notes a failed attempt, and returns the ending that describes all servers. A refusal stands for itself, but that of a stranger
+     * only if all servers are strangers.
+     */
     Ending add(ServerAddress server, Ending ending) {
-        if (!isCluster || ending.refused()) {
+        if (count == 1 || (ending.refused() && !ending.stranger())) {
             return ending;
         }
         byServer.put(server, named(server, ending));
+        if (ending.stranger()) {
+            strangers.add(server);
+        } else {
+            strangers.remove(server);
+        }
+        if (strangers.size() == count) {
+            return ending;
+        }
         // A node that runs knows more about the cluster than one that does not.
         List<Ending> all = byServer.values().stream()
                 .sorted(Comparator.comparing((Ending each) -> each.reason() == ConnectFailure.CONNECTION_REFUSED))
@@ -52,5 +66,6 @@ final class LastErrors {
     /** Forgets all failures, because a server has answered. */
     void clear() {
         byServer.clear();
+        strangers.clear();
     }
 }

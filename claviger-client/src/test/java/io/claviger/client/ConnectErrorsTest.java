@@ -188,6 +188,24 @@ class ConnectErrorsTest {
     }
 
     @Test
+    void anAdministratorPassesOverAStrangerAmongSeveralServers() throws IOException {
+        try (ServerSocket echo = answering(Optional.empty());
+                RunningServer server = new RunningServer()) {
+            ServerAddress stranger = new ServerAddress("localhost", echo.getLocalPort());
+            RemoteConfig.Builder config = RemoteConfig.builder().connectTimeout(TIMEOUT);
+            try (RemoteAdmin admin = config.servers(List.of(stranger, RunningServer.address(server.socket())))
+                    .build()
+                    .connectAdmin()) {
+                assertThat(admin.status().version()).isNotBlank();
+            }
+            assertThat(catchThrowable(
+                            config.servers(List.of(stranger, stranger)).build()::connectAdmin))
+                    .isInstanceOf(RejectedException.class)
+                    .hasMessageContaining("does not speak Claviger's protocol");
+        }
+    }
+
+    @Test
     void aWebServer() throws IOException {
         String answer = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
         try (ServerSocket web = answering(Optional.of(answer))) {

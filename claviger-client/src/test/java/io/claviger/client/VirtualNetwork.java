@@ -26,9 +26,11 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -64,6 +66,10 @@ final class VirtualNetwork implements ContractBackend {
     private final Set<ServerAddress> frozenNodes = new HashSet<>();
 
     private final Set<ServerAddress> deadNodes = new HashSet<>();
+
+    /** How the connections end at addresses where something else answers in the place of the server. */
+    final Map<ServerAddress, Connector.Ending> strangers = new ConcurrentHashMap<>();
+
     private volatile Duration passwordDelay = Duration.ZERO;
     private volatile boolean answersPings = true;
 
@@ -418,7 +424,10 @@ final class VirtualNetwork implements ContractBackend {
         public Stream open(ServerAddress address, Listener listener) {
             Link link = new Link(this, address, listener);
             connections.incrementAndGet();
-            if (denying) {
+            Connector.Ending stranger = strangers.get(address);
+            if (stranger != null) {
+                execute(() -> link.endClient(stranger));
+            } else if (denying) {
                 execute(() -> link.endClient(new Connector.Ending(true, "wrong password")));
             } else if (crowded) {
                 ByteBuffer answer = StandardCharsets.US_ASCII.encode("err,too many connections\n");

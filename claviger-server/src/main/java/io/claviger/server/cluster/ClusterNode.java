@@ -124,7 +124,8 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         // The log reports elections as soon as it is open, but this object is not complete yet.
         turns.execute(complete::join);
         try {
-            this.membership = new Membership(config, directory, CallerLog::open, ports, this::answer, state, new Changes());
+            this.membership =
+                    new Membership(config, directory, CallerLog::open, ports, this::answer, state, new Changes());
             this.entries = membership.log();
             this.checks = new StateChecks(directory.peer(), entries);
             this.survey = new NodeSurvey(config, membership, checks, this::report);

@@ -89,7 +89,8 @@ class DiagnosisE2eTest {
         Node b = new Node(folder, "b");
         Node c = new Node(folder, "c");
         await(a.membership::completeCluster);
-        await(() -> nodes.stream().allMatch(node -> node.membership.log().members().size() == 3));
+        await(() ->
+                nodes.stream().allMatch(node -> node.membership.log().members().size() == 3));
 
         b.disk.hang();
         a.membership.log().close();
