@@ -39,7 +39,7 @@ END {
       item(line)
     } else if (lines[i + 1] ~ /^  / && line !~ /:$/) {
       sections++
-      commands = line == "Commands" # Each has a page of its own.
+      commands = line ~ /^Commands/ # Each has a page of its own.
       print ".SH " toupper(text(line))
     } else {
       if (paragraph && !notes++) print ".SH NOTES"

@@ -35,8 +35,8 @@ def flags(page: str) -> set[str]:
 
 
 def subcommands(page: str) -> list[str]:
-    listed = re.search(r"^Commands:?\n((?:(?:  .*)?\n)*)", page, re.M)
-    names = re.findall(r"^  ([a-z][\w-]*)", listed[1], re.M) if listed else []
+    lists = re.findall(r"^Commands\b.*\n((?:(?:  .*)?\n)*)", page, re.M)
+    names = re.findall(r"^  ([a-z][\w-]*)", "".join(lists), re.M)
     return [name for name in dict.fromkeys(names) if name != "help"]
 
 

@@ -41,6 +41,7 @@ import io.claviger.wire.Version;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,9 +49,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.ExecutionException;
+import picocli.CommandLine.Help;
 import picocli.CommandLine.HelpCommand;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
@@ -67,36 +70,61 @@ import picocli.CommandLine.RunLast;
         },
         usage = "claviger COMMAND")
 final class ClavigerCommand extends GroupCommand {
+    /** The sub-commands for one task. Scripts find their lists in the help by the first word of the heading. */
+    private record Task(String heading, List<Map.Entry<String, Class<?>>> commands) {}
+
     /** The sub-commands, in the order of the help. */
-    private static final List<Map.Entry<String, Class<?>>> COMMANDS = List.of(
-            Map.entry("run", RunCommand.class),
-            Map.entry("hold", HoldCommand.class),
-            Map.entry("ls", LsCommand.class),
-            Map.entry("why", WhyCommand.class),
-            Map.entry("show", ShowCommand.class),
-            Map.entry("history", HistoryCommand.class),
-            Map.entry("unlock", UnlockCommand.class),
-            Map.entry("once", OnceCommand.class),
-            Map.entry("kv", KvCommand.class),
-            Map.entry("serve", ServeCommand.class),
-            Map.entry("status", StatusCommand.class),
-            Map.entry("sessions", SessionsCommand.class),
-            Map.entry("top", TopCommand.class),
-            Map.entry("bench", BenchCommand.class),
-            Map.entry("cluster", ClusterCommand.class),
-            Map.entry("certs", CertsCommand.class),
-            Map.entry("access", AccessCommand.class),
-            Map.entry("doctor", DoctorCommand.class),
-            Map.entry("backup", BackupCommand.class),
-            Map.entry("restore", RestoreCommand.class),
-            Map.entry("schema", SchemaCommand.class),
-            Map.entry("table", TableCommand.class),
-            Map.entry("completion", CompletionCommand.class),
-            Map.entry(ConnectionHelp.NAME, ConnectionHelp.class),
-            Map.entry("help", HelpCommand.class));
+    private static final List<Task> TASKS = List.of(
+            new Task(
+                    "Commands for jobs and records",
+                    List.of(
+                            Map.entry("run", RunCommand.class),
+                            Map.entry("hold", HoldCommand.class),
+                            Map.entry("once", OnceCommand.class),
+                            Map.entry("kv", KvCommand.class))),
+            new Task(
+                    "Commands to inspect and revoke locks",
+                    List.of(
+                            Map.entry("ls", LsCommand.class),
+                            Map.entry("why", WhyCommand.class),
+                            Map.entry("show", ShowCommand.class),
+                            Map.entry("history", HistoryCommand.class),
+                            Map.entry("sessions", SessionsCommand.class),
+                            Map.entry("top", TopCommand.class),
+                            Map.entry("unlock", UnlockCommand.class))),
+            new Task(
+                    "Commands for servers",
+                    List.of(
+                            Map.entry("serve", ServeCommand.class),
+                            Map.entry("status", StatusCommand.class),
+                            Map.entry("cluster", ClusterCommand.class),
+                            Map.entry("backup", BackupCommand.class),
+                            Map.entry("restore", RestoreCommand.class),
+                            Map.entry("bench", BenchCommand.class))),
+            new Task(
+                    "Commands for the setup",
+                    List.of(
+                            Map.entry("certs", CertsCommand.class),
+                            Map.entry("access", AccessCommand.class),
+                            Map.entry("schema", SchemaCommand.class),
+                            Map.entry("table", TableCommand.class),
+                            Map.entry("doctor", DoctorCommand.class),
+                            Map.entry("completion", CompletionCommand.class),
+                            Map.entry(ConnectionHelp.NAME, ConnectionHelp.class),
+                            Map.entry("help", HelpCommand.class))));
+
+    private static final List<Map.Entry<String, Class<?>>> COMMANDS = allCommands();
 
     /** The sub-commands that look at all others. */
     private static final Set<String> NEED_ALL = Set.of("completion", "doctor", "help");
+
+    private static List<Map.Entry<String, Class<?>>> allCommands() {
+        List<Map.Entry<String, Class<?>>> all = new ArrayList<>();
+        for (Task task : TASKS) {
+            all.addAll(task.commands());
+        }
+        return all;
+    }
 
     /** Runs {@code claviger} and returns the exit status. */
     static int run(String... args) {
@@ -136,6 +164,8 @@ final class ClavigerCommand extends GroupCommand {
             Object declared = type == HelpCommand.class ? type : Declarations.ofCommand(type, factory);
             claviger.addSubcommand(command.getKey(), declared);
         }
+        root.usageMessage().commandListHeading("");
+        claviger.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByTask);
         complete(root, new ArgumentRules());
         Converters.register(claviger);
         Converters.registerFiles(claviger, context.environment());
@@ -170,6 +200,19 @@ final class ClavigerCommand extends GroupCommand {
                     // Any other exception is a bug. Users can send us its stack trace.
                     throw failure;
                 });
+    }
+
+    private static String commandsByTask(Help help) {
+        StringBuilder page = new StringBuilder();
+        for (Task task : TASKS) {
+            Map<String, Help> listed = new LinkedHashMap<>(help.subcommands());
+            listed.keySet()
+                    .retainAll(task.commands().stream().map(Map.Entry::getKey).toList());
+            if (!listed.isEmpty()) {
+                page.append(help.createHeading("%n" + task.heading() + "%n")).append(help.commandList(listed));
+            }
+        }
+        return page.toString();
     }
 
     /** Adds what all commands have in common. */

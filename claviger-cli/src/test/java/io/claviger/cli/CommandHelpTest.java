@@ -69,6 +69,21 @@ class CommandHelpTest {
     }
 
     @Test
+    void theFirstPageListsEachCommandOnce_underItsTask() throws Exception {
+        List<String> groups = Stream.of(help("claviger", "--help").split("\n\n", -1))
+                .filter(paragraph -> paragraph.startsWith("Commands "))
+                .toList();
+        assertThat(groups).hasSizeGreaterThan(2);
+        assertThat(groups.get(0)).startsWith("Commands for jobs and records\n  run ");
+        assertThat(groups.stream()
+                        .flatMap(group -> group.lines().skip(1))
+                        .map(line -> line.strip().split(" ", -1)[0]))
+                .containsExactlyElementsOf(ClavigerCommand.commandLine(CONTEXT).getSubcommands().keySet().stream()
+                        .filter(name -> !name.equals("connection"))
+                        .toList());
+    }
+
+    @Test
     void theVersionIsPrintedDespiteAWrongVariable() throws Exception {
         InJvm run = InJvm.start(
                 connection -> LockClient.connect("local:"),
