@@ -3,6 +3,8 @@ package io.claviger.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,10 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the links in the documentation, and that its Java examples are compiled. */
+/** Checks the links in and to the documentation, and that its Java examples are compiled. */
 class DocumentationTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)#:]+)(#[^)]*)?\\)");
+    private static final Pattern PAGE = Pattern.compile("(?:docs/|[Ss]ee (?!docs/))([\\w/-]+\\.md)");
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern JAVADOC_BLOCK = Pattern.compile("<pre>\\{@code\\n(.*?) +\\* }</pre>", Pattern.DOTALL);
 
@@ -33,6 +36,36 @@ class DocumentationTest {
             }
         }
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void everyPageThatTheCodeNamesExists() throws IOException {
+        List<Path> files = new ArrayList<>();
+        try (DirectoryStream<Path> modules = Files.newDirectoryStream(ROOT, "claviger-*")) {
+            for (Path module : modules) {
+                files.addAll(filesBelow(module.resolve("src/main/java")));
+            }
+        }
+        files.addAll(filesBelow(ROOT.resolve("deploy")));
+        List<String> pages = new ArrayList<>();
+        for (Path file : files) {
+            PAGE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .results()
+                    .forEach(page -> pages.add(page.group(1)));
+        }
+        assertThat(pages).contains("recovery.md", "kubernetes.md");
+        assertThat(pages)
+                .filteredOn(page -> !Files.exists(ROOT.resolve("docs").resolve(page)))
+                .isEmpty();
+    }
+
+    private static List<Path> filesBelow(Path folder) throws IOException {
+        if (!Files.isDirectory(folder)) {
+            return List.of();
+        }
+        try (Stream<Path> all = Files.walk(folder)) {
+            return all.filter(Files::isRegularFile).toList();
+        }
     }
 
     @Test
@@ -100,6 +133,7 @@ class DocumentationTest {
             List<Path> all = new ArrayList<>(
                     docs.filter(file -> file.toString().endsWith(".md")).toList());
             all.add(ROOT.resolve("README.md"));
+            all.add(ROOT.resolve("CHANGELOG.md"));
             all.add(ROOT.resolve("CONTRIBUTING.md"));
             return all;
         }

@@ -7,14 +7,37 @@ import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares the limits in {@code docs/reference/limits.md} with the code. */
+/** Compares the limits, messages and JSON fields in {@code docs/reference} with the code. */
 class ReferenceTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
+
+    /** The parts of a quoted message that stand for the reader's own names and numbers. */
+    private static final Pattern EXAMPLE = Pattern.compile(
+            "…|'[^' ]*'|\\d+[sm]?\\b|\\b(nightly|billing|backup\\.sh on web1|node b|a(?= leads)|lock(?= '|$))\\b|^err,");
+
+    /** Texts of other programs, which Claviger passes on or causes. */
+    private static final List<String> FOREIGN = List.of("ERR_INVALID_HTTP_RESPONSE");
+
+    /** The quoted messages that the code assembles, with the texts that it uses for each. */
+    private static final Map<String, List<String>> ASSEMBLED = Map.of(
+            "nightly is still taken after 30s", List.of("\" is \" + taken", "\"still taken after "),
+            "If this really is the name, add --literal", List.of("If this really is the name, add \"", "\"--literal\""),
+            "has ended, but keeps it for another 9m 58s (--at-least)",
+                    List.of(" has ended, but keeps ", "kept(first, \"it\")", " for another ", " (--at-least)"),
+            "TLS key file …", List.of("\"TLS key\"", "\" file \""),
+            "client CA file …", List.of("\"client CA\"", "\" file \""),
+            "err,no storage", List.of("\"err,\" + Reasons.of(", "NO_STORAGE"),
+            "too_many_attempts", List.of("TOO_MANY_ATTEMPTS(503)"));
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -71,7 +94,78 @@ class ReferenceTest {
                 .containsPattern(" " + Pattern.quote(String.format(Locale.ROOT, format, value / unit)) + "(?!,?\\d)");
     }
 
+    @Test
+    void everyQuotedMessageIsInTheSources() throws IOException {
+        String sources = sources();
+        List<String> messages = new ArrayList<>();
+        page("messages.md")
+                .lines()
+                .filter(line -> line.startsWith("| "))
+                .forEach(row -> messages.addAll(groups("`([^`]+)`", row.split("\\|", -1)[1])));
+        assertThat(messages).hasSizeGreaterThan(100).containsAll(FOREIGN).containsAll(ASSEMBLED.keySet());
+        assertThat(messages)
+                .filteredOn(message -> !FOREIGN.contains(message))
+                .filteredOn(message -> !fixedParts(message).allMatch(sources::contains))
+                .as("messages that no source has")
+                .isEmpty();
+    }
+
+    private static Stream<String> fixedParts(String message) {
+        List<String> assembled = ASSEMBLED.get(message);
+        return assembled != null
+                ? assembled.stream()
+                : EXAMPLE.splitAsStream(message)
+                        .flatMap(part -> Stream.of(part.split("[:,.]( |$)", -1)))
+                        .map(String::strip);
+    }
+
+    @Test
+    void everyFieldOfTheJsonOutputIsDescribed() throws IOException {
+        String source =
+                Files.readString(ROOT.resolve("claviger-cli/src/main/java/io/claviger/cli/admin/AdminJson.java"));
+        List<String> written = groups("\\.\\w+\\(\\s*\"([a-z_]+)\",", source);
+        String section = page("command-details.md").split("## JSON output", -1)[1];
+        assertThat(written).hasSizeGreaterThan(40).isSubsetOf(groups("`([a-z_0-9]+)`", section));
+        String sources = sources();
+        // The code derives the fields of percentiles, and those of an identity's limits from the keys of the access
+        // file.
+        assertThat(section.lines()
+                        .filter(line -> line.startsWith("| "))
+                        .flatMap(row -> groups("`([a-z_0-9]+)`", row.split("\\|", -1)[2]).stream()))
+                .filteredOn(field -> !sources.contains(field.replaceAll(".*(?=_p\\d+)", "") + '"')
+                        && !sources.contains('"' + field.replace('_', '-') + '"'))
+                .as("fields that no source has")
+                .isEmpty();
+    }
+
+    /** Returns the product's code as one text, in which a string that continues on the next line is joined. */
+    private static String sources() throws IOException {
+        List<Path> folders =
+                new ArrayList<>(List.of(ROOT.resolve("clients/python/src"), ROOT.resolve("claviger-cli/src/dist")));
+        Stream.of("core", "client", "postgresql", "ldlm", "server", "cli")
+                .forEach(module -> folders.add(ROOT.resolve("claviger-" + module + "/src/main")));
+        StringBuilder all = new StringBuilder();
+        for (Path folder : folders) {
+            try (Stream<Path> files = Files.walk(folder)) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    if (file.getFileName().toString().matches("[^.]+(\\.(java|py|sql|pm))?")) {
+                        all.append(Files.readString(file).replaceAll("\"\\s+\\+ \"", ""));
+                    }
+                }
+            }
+        }
+        return all.toString();
+    }
+
     private static String page(String name) throws IOException {
         return Files.readString(ROOT.resolve("docs/reference").resolve(name));
+    }
+
+    private static List<String> groups(String pattern, String text) {
+        return Pattern.compile(pattern)
+                .matcher(text)
+                .results()
+                .map(found -> found.group(1))
+                .toList();
     }
 }

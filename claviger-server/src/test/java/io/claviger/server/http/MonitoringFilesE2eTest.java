@@ -60,9 +60,19 @@ class MonitoringFilesE2eTest {
         }
         String rules = Files.readString(FOLDER.resolve("prometheus-alerts.yaml"));
         assertThat(metrics(rules)).isNotEmpty().isSubsetOf(exported);
-        assertThat(metrics(Files.readString(MANUAL)))
-                .isNotEmpty()
-                .allMatch(name -> name.endsWith("_") || exported.contains(name));
+        assertThat(metrics(Files.readString(MANUAL))).isNotEmpty().isSubsetOf(exported);
+    }
+
+    @Test
+    void theReferenceListsExactlyTheExportedMetrics() throws IOException {
+        Set<String> listed = metrics(Files.readString(MANUAL.resolveSibling("reference/metrics.md")));
+        listed.removeAll(Set.of("jvm_", "process_"));
+        assertThat(listed)
+                .containsExactlyInAnyOrderElementsOf(exported().stream()
+                        .filter(name -> name.startsWith("claviger_"))
+                        .map(name -> name.replaceFirst("(?<=_seconds)_(bucket|count|sum|max)$", ""))
+                        .distinct()
+                        .toList());
     }
 
     @Test
