@@ -1,4 +1,4 @@
-# Builds the packages of a tag such as v1.2.3, tests them, and drafts a release with them.
+# Builds the packages of a tag such as v1.2.3, tests them, drafts a release with them, and publishes the manual.
 name: release
 on:
   push:
@@ -50,3 +50,19 @@ jobs:
           echo "$GH_TOKEN" | docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin
           docker push "$IMAGE:${GITHUB_REF_NAME#v}"
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." target/packages/*
+
+  site:
+    needs: release
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment: github-pages
+    steps:
+      - uses: actions/checkout@v4
+      - run: deploy/site
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: target/site
+      - uses: actions/deploy-pages@v4
