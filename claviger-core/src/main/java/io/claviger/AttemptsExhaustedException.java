@@ -2,7 +2,7 @@ package io.claviger;
 
 import io.claviger.once.JobRun;
 
-/** A one-time job has used all its attempts without a success. It was not started. */
+/** A run-once job has used all its attempts without a success. It was not started. */
 public final class AttemptsExhaustedException extends ClavigerException {
     private static final long serialVersionUID = 1L;
 

@@ -125,7 +125,7 @@ public interface Lease extends AutoCloseable {
     }
 
     /**
-     * Releases the permits. They are free at once, or when the minimum time from {@link LockOptions#atLeast} has
+     * Releases the permits. They are free at once, or when the minimum hold time from {@link LockOptions#atLeast} has
      * passed.
      *
      * <p><b>Blocks</b> until the response arrives. A second call has no effect.
@@ -172,10 +172,10 @@ public interface Lease extends AutoCloseable {
     void close();
 
     /**
-     * Closes a lease under which no work was done. The minimum time from {@link LockOptions#atLeast} does not count, so
-     * the permits are free at once. This also frees the permits of a lost lease whose minimum time is still running.
+     * Closes a lease under which no work was done. The minimum hold time from {@link LockOptions#atLeast} does not count, so
+     * the permits are free at once. This also frees the permits of a lost lease whose minimum hold time is still running.
      *
-     * <p>The default implementation calls {@link #close()}, so the permits stay taken for a minimum time.
+     * <p>The default implementation calls {@link #close()}, so the permits stay taken for a minimum hold time.
      */
     default void closeUnused() {
         close();

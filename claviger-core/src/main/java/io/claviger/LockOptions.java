@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param renewal how the lease is renewed
  * @param actor the job or thread that the lock is for, up to 1,024 characters. If actors wait for each other in a
  *     cycle, a request that would wait forever fails with a {@link DeadlockException}
- * @param atLeast the minimum time from the grant until another client can get the permits; empty for none. If the grant
+ * @param atLeast the minimum hold time from the grant until another client can get the permits; empty for none. If the grant
  *     ends earlier, by a release, a loss or the end of its client, the permits stay taken for the rest of this time.
  *     Use it for a job that several hosts start but that must run once. Choose a time longer than the difference
  *     between the clocks of the hosts, and shorter than the time between two runs
@@ -22,7 +22,7 @@ public record LockOptions(
     /** The shortest lease: 10 ms. A shorter lease could not be renewed reliably. */
     public static final Duration MIN_LEASE = Duration.ofMillis(10);
 
-    /** The longest lease, and the longest minimum time: 36,500 days. */
+    /** The longest lease, and the longest minimum hold time: 36,500 days. */
     public static final Duration MAX_LEASE = Duration.ofDays(36_500);
 
     /** The defaults: a grant has no lease and lasts as long as its client. */
@@ -41,7 +41,7 @@ public record LockOptions(
      * Creates the options.
      *
      * @throws IllegalArgumentException if the lease is shorter than {@link #MIN_LEASE} or longer than
-     *     {@link #MAX_LEASE}, if the minimum time is not positive or longer than {@link #MAX_LEASE}, or if the actor is
+     *     {@link #MAX_LEASE}, if the minimum hold time is not positive or longer than {@link #MAX_LEASE}, or if the actor is
      *     empty, too long or not well-formed Unicode
      */
     public LockOptions {
@@ -61,12 +61,12 @@ public record LockOptions(
                         || atLeast.get().isZero()
                         || atLeast.get().compareTo(MAX_LEASE) > 0)) {
             throw new IllegalArgumentException(
-                    "a minimum time is positive and at most " + MAX_LEASE + ", but this is " + atLeast.get());
+                    "a minimum hold time is positive and at most " + MAX_LEASE + ", but this is " + atLeast.get());
         }
     }
 
     /**
-     * Creates options without a minimum time.
+     * Creates options without a minimum hold time.
      *
      * @throws IllegalArgumentException if the lease or the actor is not allowed
      */
@@ -85,7 +85,7 @@ public record LockOptions(
     }
 
     /**
-     * Returns options with a minimum time. Example: three hosts start a nightly job within a few seconds, and it runs
+     * Returns options with a minimum hold time. Example: three hosts start a nightly job within a few seconds, and it runs
      * once.
      *
      * <pre>{@code
@@ -103,7 +103,7 @@ public record LockOptions(
         return new LockOptions(lease, renewal, Optional.of(name), atLeast);
     }
 
-    /** Returns these options with a minimum time. */
+    /** Returns these options with a minimum hold time. */
     public LockOptions withAtLeast(Duration minimum) {
         return new LockOptions(lease, renewal, actor, Optional.of(minimum));
     }

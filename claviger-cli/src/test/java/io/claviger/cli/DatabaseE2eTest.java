@@ -163,7 +163,7 @@ class DatabaseE2eTest {
         InJvm waiting = start(url, "hold --connect-timeout 2s nightly");
         assertThat(run(0, url, "why --connect-timeout 4s nightly")).contains("cannot be granted yet: the locks pause");
         assertThat(run(125, url, "run --no-wait --connect-timeout 3s nightly -- true"))
-                .contains("fail-over");
+                .contains("failover");
         assertThat(waiting.running()).as(waiting.err()).isTrue();
         sql("UPDATE paused.setting SET paused_until = NULL");
         ToolProcess.until("it holds the lock", () -> !waiting.out().isEmpty() || !waiting.running());

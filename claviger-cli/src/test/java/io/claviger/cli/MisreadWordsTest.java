@@ -68,7 +68,7 @@ class MisreadWordsTest {
                 Arguments.of("app\r/job", "contains a carriage return"),
                 Arguments.of("\ufeffa", "begins with a byte order mark"),
                 Arguments.of("a\u200bb", "U+200B"),
-                Arguments.of("a␣", "ends with a blank"),
+                Arguments.of("a␣", "ends with a space"),
                 Arguments.of("a\u00a0b", "non-breaking space"),
                 Arguments.of("a␣--skip", "an option in it"),
                 Arguments.of("\"a\"", "quotation marks"),
@@ -193,7 +193,7 @@ class MisreadWordsTest {
             kv put k -z                      | Write -- before an argument
             run --no‑wait x -- true          | Type it again: --no-wait
             run --wait\u00a05 x -- true      | joined by the non-breaking or wide space U+00A0
-            run --wait␣5 x -- true           | one word with a blank
+            run --wait␣5 x -- true           | one word with a space
             hold –no-wait x                  | Type it again: --no-wait
             hold --wait 10 m x               | --wait 10m
             kv put --ttl 10 m k v            | --ttl 10m

@@ -198,7 +198,7 @@ class RunOnceTest {
 
     @Test
     void O6_theLastRunsAreListed_withoutForeignRecords() throws Exception {
-        assertThat(command("once ls", 0).err()).contains("no one-time job has run");
+        assertThat(command("once ls", 0).err()).contains("no run-once job has run");
         assertSilent(run("--once v1 db/job", "exit 7"), 7);
         assertSilent(run("--once v2 db/job", "true"), 0);
         assertSilent(run("--once a/b other", "true"), 0);

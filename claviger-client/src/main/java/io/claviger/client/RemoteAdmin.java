@@ -119,7 +119,7 @@ public final class RemoteAdmin implements AutoCloseable {
      * @param revoked whether an administrator revoked it and its end is awaited
      * @param actor the job or thread that it belongs to; empty = not told
      * @param parked whether it was handed off and not adopted yet
-     * @param kept whether the grant has ended and only its minimum time is still running; the session is the one that held it
+     * @param kept whether the grant has ended and only its minimum hold time is still running; the session is the one that held it
      * @param key the owner key, a secret; only told over the socket of a server on this machine
      */
     public record Claim(
@@ -134,7 +134,7 @@ public final class RemoteAdmin implements AutoCloseable {
             boolean parked,
             boolean kept,
             Optional<String> key) {
-        /** Creates a claim that is not kept for a minimum time, and whose key is unknown. */
+        /** Creates a claim that is not kept for a minimum hold time, and whose key is unknown. */
         public Claim(
                 long session,
                 String label,

@@ -22,7 +22,7 @@ public enum ConnectFailure {
     RIGHTS,
     /** The database is a standby, or read-only. */
     STANDBY,
-    /** The database grants nothing for a while, after a fail-over or a restore. */
+    /** The database grants nothing for a while, after a failover or a restore. */
     PAUSED,
     /** Any other reason, or the exception is not about a connection. */
     OTHER;

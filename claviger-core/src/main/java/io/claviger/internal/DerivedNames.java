@@ -3,13 +3,13 @@ package io.claviger.internal;
 import java.util.Optional;
 
 /**
- * The keys of the records and the names of the locks that one-time jobs and pools derive from their name.
+ * The keys of the records and the names of the locks that run-once jobs and pools derive from their name.
  *
  * <p>The last part of each has no slash, so the name can be read back even if it has slashes itself. These forms are
  * stored data, and clients in other languages build them too.
  */
 public final class DerivedNames {
-    /** The prefix of the records of one-time jobs: {@code .claviger/once/NAME/KEY}. */
+    /** The prefix of the records of run-once jobs: {@code .claviger/once/NAME/KEY}. */
     public static final String ONCE_PREFIX = ".claviger/once/";
 
     /** The prefix of the records of pools: {@code .claviger/pool/NAME}. */

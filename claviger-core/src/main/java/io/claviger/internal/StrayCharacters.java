@@ -39,7 +39,7 @@ public final class StrayCharacters {
     }
 
     /**
-     * Names what {@link #remove} would remove, such as {@code ends with a blank}.
+     * Names what {@link #remove} would remove, such as {@code ends with a space}.
      *
      * @return empty if there is nothing to remove
      */
@@ -93,7 +93,7 @@ public final class StrayCharacters {
             case '\r' -> "a carriage return (a Windows line end)";
             case '\n' -> "a line end";
             case '\t' -> "a tab";
-            case ' ' -> "a blank";
+            case ' ' -> "a space";
             case BYTE_ORDER_MARK -> "a byte order mark";
             default -> String.format("the invisible character U+%04X", (int) c);
         };

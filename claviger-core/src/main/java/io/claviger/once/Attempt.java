@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * An attempt at a one-time job. Its start is recorded, and its lock is held.
+ * An attempt at a run-once job. Its start is recorded, and its lock is held.
  *
  * <p>{@link Once#run} reports the end itself. After {@link Once#begin}, call one of the methods that return a future,
  * and release the lock when that is done. Only the first of these calls counts. The future fails with a

@@ -16,7 +16,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 
 /**
- * Lists and forgets the runs of one-time jobs. All methods block, and fail like the methods of
+ * Lists and forgets the runs of run-once jobs. All methods block, and fail like the methods of
  * {@link io.claviger.kv.KeyValueStore}. Thread-safe.
  */
 public final class JobRuns {

@@ -269,7 +269,7 @@ public final class Once {
      */
     public CompletableFuture<Turn> begin(Lease lease) {
         if (!lease.name().equals(name()) || !lease.isExclusive()) {
-            throw new IllegalArgumentException("a one-time job needs an exclusive lease on '" + name() + "'");
+            throw new IllegalArgumentException("a run-once job needs an exclusive lease on '" + name() + "'");
         }
         String current = key();
         KeyValueStore guarded = client.keyValues().ifHolding(lease);

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * LockClient client = LockClient.connect("claviger://localhost").withListener(new LockMetrics(registry));
  * }</pre>
  *
- * <p>{@code docs/monitoring.md} lists the meters. Their number does not depend on the number of locks.
+ * <p>{@code docs/reference/metrics.md} lists the meters. Their number does not depend on the number of locks.
  */
 public final class LockMetrics implements LockListener {
     private static final Duration FOR_EVER = Duration.ofNanos(Long.MAX_VALUE);

@@ -28,7 +28,7 @@ final class AdminCalls {
     }
 
     Response open() throws SQLException {
-        // After a fail-over, this ends the old sessions, which would otherwise be listed.
+        // After a failover, this ends the old sessions, which would otherwise be listed.
         var unused = database.call("commit_sweep");
         return new Response.Accepted(Protocol.LEVEL);
     }

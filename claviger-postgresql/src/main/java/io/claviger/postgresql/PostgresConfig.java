@@ -91,7 +91,7 @@ public final class PostgresConfig {
      * <p><b>Blocks</b> until a session is open, at most for the connect timeout. Once the database has accepted the connection, it blocks for
      * up to three times the connect timeout. With {@link Builder#lazy} it does not block.
      *
-     * @throws io.claviger.UnavailableException if the database cannot be reached in time, is a standby, or pauses after a fail-over
+     * @throws io.claviger.UnavailableException if the database cannot be reached in time, is a standby, or pauses after a failover
      * @throws io.claviger.RejectedException if the password is wrong, the schema or a right is missing, or the database is not PostgreSQL
      */
     public LockClient connect() {

@@ -110,7 +110,7 @@ final class SessionCalls implements AutoCloseable {
         if (session < 0) {
             throw new Failures.Known(
                     ConnectFailure.PAUSED,
-                    "the locks pause after a fail-over or a restore, until earlier holders have stopped. Try again in "
+                    "the locks pause after a failover or a restore, until earlier holders have stopped. Try again in "
                             + -session + " s");
         }
         client.opened();

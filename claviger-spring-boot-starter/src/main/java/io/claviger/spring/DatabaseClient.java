@@ -66,7 +66,7 @@ final class DatabaseClient {
         return config;
     }
 
-    /** Connects now, so that a refusal stops the start. An outage or the pause after a fail-over does not stop it. */
+    /** Connects now, so that a refusal stops the start. An outage or the pause after a failover does not stop it. */
     private static LockClient connect(PostgresConfig.Builder config) {
         try {
             return config.build().connect();

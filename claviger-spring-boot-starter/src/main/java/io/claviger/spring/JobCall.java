@@ -13,7 +13,7 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a one-time method, or one subscription to its result. Thread-safe.
+ * One call of a run-once method, or one subscription to its result. Thread-safe.
  *
  * <p>An attempt succeeds when its work has succeeded and its transaction has committed, in either order. It has a share
  * of the lease until its end is recorded.

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 
-/** Translates between the result of a one-time method and the text that its record keeps for later calls. */
+/** Translates between the result of a run-once method and the text that its record keeps for later calls. */
 final class JobResult {
     private static final Set<String> NOTHING = Set.of("void", "java.lang.Void", "kotlin.Unit");
 

@@ -19,7 +19,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.util.StringUtils;
 
-/** The settings that make a locked method a one-time job, checked when the application starts. */
+/** The settings that make a locked method a run-once job, checked when the application starts. */
 final class JobSettings {
     /** The default of {@link Locked#once} and {@link Locked#oncePer}. It is not empty, because an empty key is refused. */
     static final String UNSET = "<unset>";
@@ -42,7 +42,7 @@ final class JobSettings {
     /**
      * Reads the settings of a method.
      *
-     * @return the settings; empty if the method is not a one-time job
+     * @return the settings; empty if the method is not a run-once job
      * @throws IllegalArgumentException if a setting or the return type is not allowed
      */
     static Optional<JobSettings> of(
@@ -61,7 +61,7 @@ final class JobSettings {
         }
         if (settings.mode() == Locked.Mode.READ || settings.capacity() != 1) {
             throw new IllegalArgumentException(
-                    "a one-time job needs an exclusive lock, so it can have neither 'capacity' nor the mode READ");
+                    "a run-once job needs an exclusive lock, so it can have neither 'capacity' nor the mode READ");
         }
         if (settings.attempts() < 1) {
             throw new IllegalArgumentException("'attempts' is " + settings.attempts() + ", but must be at least 1");

@@ -13,7 +13,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
- * Makes the success of a one-time job depend on the transaction in which its method runs. Used only if Spring's
+ * Makes the success of a run-once job depend on the transaction in which its method runs. Used only if Spring's
  * transactions are on the class path.
  *
  * <p>This interceptor runs inside of {@code @Transactional}. From outside, a rollback without an exception would look

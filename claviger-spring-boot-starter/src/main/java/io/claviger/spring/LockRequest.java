@@ -4,7 +4,7 @@ import io.claviger.DistributedLock;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The lock and the one-time job that the arguments of a call select. */
+/** The lock and the run-once job that the arguments of a call select. */
 record LockRequest(LockedMethod method, DistributedLock lock, Optional<Supplier<JobCall>> jobs) {
     /** Begins a call of the job, if the method is one. This fixes the key of a period, so it precedes the wait. */
     Optional<JobCall> newJob() {

@@ -68,7 +68,7 @@ public @interface Locked {
     String lease() default "";
 
     /**
-     * The minimum time from the grant until another call can get the lock; see {@link LockOptions#atLeast}. With
+     * The minimum hold time from the grant until another call can get the lock; see {@link LockOptions#atLeast}. With
      * {@link #skip}, it lets only one instance start a frequent job. For other jobs, see {@link #oncePer}.
      */
     String atLeast() default "";

@@ -29,7 +29,7 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     /** The field of the superclass is private in Spring 6. */
     private final ConfigurableBeanFactory beans;
 
-    /** Finds the transaction in which a one-time job runs. It comes after all other advisors. */
+    /** Finds the transaction in which a run-once job runs. It comes after all other advisors. */
     private final Optional<Advisor> innermost;
 
     LockedPostProcessor(ObjectProvider<LockClient> client, ConfigurableBeanFactory beans) {

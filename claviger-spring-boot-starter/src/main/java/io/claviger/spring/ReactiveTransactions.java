@@ -56,7 +56,7 @@ final class ReactiveTransactions {
                 });
     }
 
-    /** Makes the success of a subscriber's one-time job depend on its transaction, if it has one. */
+    /** Makes the success of a subscriber's run-once job depend on its transaction, if it has one. */
     static void joinJob(ContextView subscriber) {
         subscriber.<JobCall>getOrEmpty(JobCall.class).ifPresent(job -> report(subscriber, job.join()));
     }

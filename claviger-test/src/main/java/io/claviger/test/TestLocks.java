@@ -100,7 +100,7 @@ public final class TestLocks implements AfterEachCallback {
         }
     }
 
-    /** Returns the names that have a holder. A lock that is only kept for its minimum time has none. */
+    /** Returns the names that have a holder. A lock that is only kept for its minimum hold time has none. */
     private List<String> heldNames() {
         return space.query(machine -> machine.locks("", "", Integer.MAX_VALUE, 0)).stream()
                 .filter(lock -> lock.holders().stream().anyMatch(holder -> !holder.kept() && !holder.parked()))

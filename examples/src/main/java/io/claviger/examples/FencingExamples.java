@@ -19,7 +19,7 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
 
-/** The examples of {@code docs/fencing.md} and {@code docs/monitoring.md}, word for word. */
+/** The examples of {@code docs/fencing.md} and {@code docs/reference/metrics.md}, word for word. */
 final class FencingExamples {
     /** The work on an order. */
     interface Orders {

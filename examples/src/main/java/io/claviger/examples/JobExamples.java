@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 
-/** The examples of one-time jobs, pools and reentrant locks in {@code docs/java.md} and the Javadoc, word for word. */
+/** The examples of run-once jobs, pools and reentrant locks in {@code docs/java.md} and the Javadoc, word for word. */
 final class JobExamples {
     private final LockClient client;
     private final List<String> done = new ArrayList<>();

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Creates the output of {@code --json}. Other programs rely on the names of the fields, see docs/server.md: add fields,
- * but never rename them.
+ * Creates the output of {@code --json}. Other programs rely on the names of the fields, see
+ * {@code docs/reference/command-details.md}: add fields, but never rename them.
  */
 final class AdminJson {
     private AdminJson() {}

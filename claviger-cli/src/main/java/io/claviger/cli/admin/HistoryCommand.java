@@ -63,7 +63,7 @@ public final class HistoryCommand extends AdminCommand {
 
     @Override
     protected int run() {
-        refuseDatabase("See the holders with claviger ls, and one-time jobs with claviger once ls");
+        refuseDatabase("See the holders with claviger ls, and run-once jobs with claviger once ls");
         try (RemoteAdmin admin = open()) {
             List<HistoryEvent> events =
                     new ArrayList<>(admin.history(name, 0, RemoteAdmin.MAX_PAGE).events());

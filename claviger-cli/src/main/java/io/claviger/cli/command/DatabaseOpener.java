@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /** Opens clients of PostgreSQL databases. This class is separate so that commands for servers do not load the driver. */
 public final class DatabaseOpener {
-    /** The default pause of a database after a fail-over. A longer session lengthens the pause for all clients. */
+    /** The default pause of a database after a failover. A longer session lengthens the pause for all clients. */
     private static final Duration DEFAULT_PAUSE = Duration.ofSeconds(30);
 
     /** The system property that names the driver's {@code .pgpass}. */
@@ -52,7 +52,7 @@ public final class DatabaseOpener {
     }
 
     /**
-     * Describes the pause after a fail-over; empty if the database grants locks. <b>Blocks</b>: only the attempt to open a
+     * Describes the pause after a failover; empty if the database grants locks. <b>Blocks</b>: only the attempt to open a
      * session shows the pause, and it lasts for the connect timeout.
      */
     public static Optional<String> pause(Connection connection) {

@@ -9,10 +9,10 @@ public final class ExitCodes {
     /** A wrong command line, environment variable or configuration file. */
     public static final int USAGE = 2;
 
-    /** A one-time job has succeeded, but its record does not say so. It may run again. */
+    /** A run-once job has succeeded, but its record does not say so. It may run again. */
     public static final int NOT_RECORDED = 120;
 
-    /** A one-time job has used all its attempts without a success. */
+    /** A run-once job has used all its attempts without a success. */
     public static final int NO_ATTEMPT_LEFT = 121;
 
     /** A lock was lost while it was held. */

@@ -42,8 +42,9 @@ import picocli.CommandLine.ParameterException;
         },
         usage = "claviger doctor [options] [FILE]",
         description = {
-            "It checks the server or database that this host uses. It also checks a server on this host: the one that FILE configures,"
-                    + " or else the server.yaml in ~/.config/claviger and in /etc/claviger."
+            "It checks the server or database that this host uses. It also checks a server",
+            "on this host: the one that FILE configures, or else the server.yaml in",
+            "~/.config/claviger and in /etc/claviger."
         },
         footer = "Exit status: 0 no fault, 1 a fault was found.",
         usageStatus = 1)

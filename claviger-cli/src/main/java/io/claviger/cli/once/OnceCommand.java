@@ -3,11 +3,11 @@ package io.claviger.cli.once;
 import io.claviger.cli.command.GroupCommand;
 import io.claviger.cli.options.Command;
 
-/** {@code claviger once}: groups the commands for the runs of one-time jobs. */
+/** {@code claviger once}: groups the commands for the runs of run-once jobs. */
 @Command(
         name = "once",
         header = {
-            "List the runs of one-time jobs, or let a job run again.",
+            "List the runs of run-once jobs, or let a job run again.",
             "",
             "  claviger run --once v42 migrate -- ./migrate.sh    start such a job",
             "  claviger once ls",

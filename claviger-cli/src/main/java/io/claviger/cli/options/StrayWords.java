@@ -173,7 +173,7 @@ public final class StrayWords {
     private Optional<String> optionWithoutHyphens(int at) {
         String text = words.get(at).text();
         if (text.equals("-")) {
-            return Optional.of("'-' would be a lock. Write an option without a blank after its hyphens");
+            return Optional.of("'-' would be a lock. Write an option without a space after its hyphens");
         }
         if (text.equals("\\")) {
             return Optional.of("'\\' would be a lock. It continues a command only at the end of a line");
@@ -209,7 +209,7 @@ public final class StrayWords {
                     "'" + text + "' is not the value of " + name + ". Write " + name + " alone, or " + name + "=false");
         }
         if (value != null && startsWithDigit(value) && text.length() == 3 && text.matches("0[0-9]+")) {
-            return Optional.of("'" + text + "' is not part of " + name + ". Write a number without blanks");
+            return Optional.of("'" + text + "' is not part of " + name + ". Write a number without spaces");
         }
         if (value == null || value.isEmpty() || option.typeInfo().getAuxiliaryTypes()[0] != Duration.class) {
             return Optional.empty();

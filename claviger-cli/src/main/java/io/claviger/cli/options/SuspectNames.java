@@ -63,9 +63,9 @@ public final class SuspectNames {
         if (end < word.length() && word.charAt(end) != '=') {
             return Optional.of(shown
                     + (word.charAt(end) == ' '
-                            ? " is one word with a blank in it. Write it without quotation marks"
+                            ? " is one word with a space in it. Write it without quotation marks"
                             : " is one word, joined by the non-breaking or wide space " + code(word.charAt(end))
-                                    + ". Type a blank there"));
+                                    + ". Type an ordinary space there"));
         }
         return Optional.empty();
     }

@@ -206,7 +206,7 @@ final class Holder implements AutoCloseable {
     /** A client, and how long it has waited for the end of a database's pause. */
     private record Opened(LockClient client, Duration pause) {}
 
-    /** Opens the client. The pause of a database after a fail-over counts as a wait for the lock. */
+    /** Opens the client. The pause of a database after a failover counts as a wait for the lock. */
     private Opened openAfterPause(Optional<Duration> limit) throws InterruptedException {
         long start = System.nanoTime();
         Duration pause = Duration.ZERO;
@@ -220,7 +220,7 @@ final class Holder implements AutoCloseable {
                     throw failed;
                 }
                 if (pause.isZero() && Terminal.size(context.environment()).isPresent()) {
-                    say.accept("waiting, because the database pauses its locks after a fail-over or a restore");
+                    say.accept("waiting, because the database pauses its locks after a failover or a restore");
                 }
                 Thread.sleep(PAUSE_RETRY.toMillis());
                 pause = waited.plus(PAUSE_RETRY);

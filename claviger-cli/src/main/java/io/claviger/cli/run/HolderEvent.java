@@ -18,7 +18,7 @@ sealed interface HolderEvent {
      */
     record Answered(Optional<MultiLease> leases) implements HolderEvent {}
 
-    /** The lock was not granted, but its one-time job has succeeded. */
+    /** The lock was not granted, but its run-once job has succeeded. */
     record Done() implements HolderEvent {}
 
     /** The request for the locks failed. */

@@ -36,7 +36,7 @@ final class JobEnvironment {
         }
         // The command may run on behalf of others, and may print its environment.
         environment.remove("CLAVIGER_PASSWORD");
-        // A claviger run inside the command would become a one-time job or a pool itself.
+        // A claviger run inside the command would become a run-once job or a pool itself.
         OnceOptions.VARIABLES.forEach(environment::remove);
         environment.remove(ItemList.VARIABLE);
     }

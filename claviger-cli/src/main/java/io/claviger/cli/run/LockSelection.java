@@ -56,12 +56,12 @@ public record LockSelection(
                 options(options));
     }
 
-    /** Returns this selection as the lock of a one-time job. */
+    /** Returns this selection as the lock of a run-once job. */
     LockSelection forJob(OncePlan plan) {
         return new LockSelection(names, waitLimit, skips, new OneTime(plan), options);
     }
 
-    /** Returns whether the lock is not needed any more: it is that of a one-time job that has succeeded. <b>May block.</b> */
+    /** Returns whether the lock is not needed any more: it is that of a run-once job that has succeeded. <b>May block.</b> */
     boolean isDone(LockClient client) {
         return kind instanceof OneTime once && once.plan().hasSucceeded(client);
     }

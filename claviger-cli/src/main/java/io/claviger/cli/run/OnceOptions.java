@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The options that make a command a one-time job, and their rules. */
+/** The options that make a command a run-once job, and their rules. */
 @Heading("Succeed once, on one of several hosts")
 final class OnceOptions {
     /** The variables of these options. */
@@ -56,7 +56,7 @@ final class OnceOptions {
      * Checks the options, and takes the key of a period from the calendar.
      *
      * @param say prints a warning
-     * @return empty if the command is no one-time job
+     * @return empty if the command is no run-once job
      * @throws BadOptionException if a value is invalid, or contradicts another option
      */
     Optional<OncePlan> plan(
@@ -73,7 +73,7 @@ final class OnceOptions {
         Optional<String> kind = locking.kindOption();
         if (kind.isPresent()) {
             throw new BadOptionException(
-                    option, "cannot be combined with " + kind.get() + ": a one-time job needs a plain lock");
+                    option, "cannot be combined with " + kind.get() + ": a run-once job needs a plain lock");
         }
         if (names.size() > 1) {
             throw new BadOptionException(

@@ -11,7 +11,7 @@ import java.time.ZonedDateTime;
 import java.util.Optional;
 
 /**
- * A one-time job with the key that it had at the start of the command.
+ * A run-once job with the key that it had at the start of the command.
  *
  * @param period the source of the key; empty if the user has chosen the key
  */

@@ -28,7 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Records the attempt of a one-time job, and tells the user why it does not run or is not recorded. Not thread-safe. */
+/** Records the attempt of a run-once job, and tells the user why it does not run or is not recorded. Not thread-safe. */
 final class RecordedAttempts implements Attempts {
     /** After this time, the user is told that the success is not recorded yet. */
     private static final Duration SILENT_WAIT = Duration.ofSeconds(2);

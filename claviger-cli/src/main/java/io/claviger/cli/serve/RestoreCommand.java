@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 @Command(
         name = "restore",
         header = {
-            "Create the data directory of a new server or cluster from a backup.",
+            "Create the data directory of a server or cluster from a backup.",
             "",
             "  claviger restore /backups/claviger-2026-12-01 && claviger serve",
             ""

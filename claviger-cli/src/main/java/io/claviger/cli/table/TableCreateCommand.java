@@ -32,7 +32,7 @@ import java.util.Optional;
         description = "The table is billed by the request. If it exists, it gets the settings that are missing.",
         footer = {
             "A restored table repeats fencing tokens. For locks, create a new, empty table",
-            "instead of a restore. For records, see docs/dynamodb.md.",
+            "instead of a restore. For records, see dynamodb.md in the manual.",
             TableAction.EXIT_STATUS
         })
 final class TableCreateCommand extends TableAction {

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 /** {@code claviger top}: shows the rates and the busiest locks of a server, and keeps them up to date. */
 @Command(
         name = "top",
-        header = {"Watch the busiest locks and the load of a server. The key q ends it.", ""},
+        header = {"Watch the busiest locks and the load of a server; q quits.", ""},
         usage = "claviger top [options]")
 public final class TopCommand extends AdminCommand {
     private static final Duration MIN_INTERVAL = Duration.ofMillis(100);

@@ -102,7 +102,7 @@ final class AccessYaml {
             return bad(line, "not YAML. A * at the start of a text needs quotes, as in \"*\": [read]");
         }
         if (written.contains("\t")) {
-            return bad(line, "not YAML. Replace the tabs by blanks");
+            return bad(line, "not YAML. Replace the tabs with spaces");
         }
         int start = e.getContextMark().map(AccessYaml::line).orElse(line);
         return bad(

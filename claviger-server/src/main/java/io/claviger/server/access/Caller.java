@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * the client's credential, the caller has no roles. Thread-safe.
  *
  * <p>The roles for a name also cover its {@linkplain DerivedNames derived names}: the locks of a pool's items, and the
- * records of a pool and of one-time jobs.
+ * records of a pool and of run-once jobs.
  */
 public final class Caller {
     /** A client of a server without an access file, or an administrator on the Unix socket. It has no name. */

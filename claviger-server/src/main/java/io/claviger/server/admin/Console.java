@@ -352,7 +352,7 @@ public final class Console {
     }
 
     /**
-     * Returns a page of the one-time jobs, each with its last runs.
+     * Returns a page of the run-once jobs, each with its last runs.
      *
      * @param prefix the start of the jobs' names
      * @param after the last name of the previous page; empty for the first page

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One search for a page of one-time jobs, each with its last runs. It keeps no more than the page.
+ * One search for a page of run-once jobs, each with its last runs. It keeps no more than the page.
  */
 final class JobSearch {
     /** How many runs of each job are shown. */

@@ -1,7 +1,8 @@
 /**
- * Serves LDLM's REST API over HTTP, with Javalin on Jetty. {@code RestApi} has the endpoints, and
- * {@link io.claviger.server.ldlm} implements the requests. The resource {@code openapi.json} describes the API for
- * clients.
+ * Serves the HTTP port, with Javalin on Jetty: the HTTP API for locks and records, the admin API, the console, the health
+ * checks, the metrics, and LDLM's REST API. {@code LockApi} has the endpoints for locks, which
+ * {@link io.claviger.server.requests} implements. {@code RestApi} has those of LDLM, which {@link io.claviger.server.ldlm}
+ * implements. Three OpenAPI files among the resources describe the APIs for clients.
  *
  * <p>Internal; may change in any release.
  */

@@ -70,7 +70,7 @@ export const locks = {
   },
 };
 
-// ---------- One-time jobs
+// ---------- Run-once jobs
 
 const STATE_STYLES = {running: 'wait', failed: 'bad', abandoned: 'bad'};
 
@@ -102,7 +102,7 @@ export const jobs = {
       ${!data.complete && html`<span class="wait">Too many runs to read them all. Search for a name.</span>`}<//>`;
     if (!data.jobs.length) {
       return html`${top}${parameter('q') ? html`<${Nothing} what="job" where="Only the beginning of the name is searched." />`
-        : html`<div class="center"><h1>No one-time job has run</h1>
+        : html`<div class="center"><h1>No run-once job has run</h1>
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
             <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
     }

@@ -184,7 +184,7 @@ class AccessRulesTest {
                 arguments(CLEAN.replace("billing/*", "billing/**"), "line 7: the pattern 'billing/**' has a * before"),
                 arguments(CLEAN.replace("billing/*", "!hr/*"), "line 7: the pattern '!hr/*' begins with !"),
                 arguments(CLEAN.replace("billing/*", ""), "line 7: a pattern is empty"),
-                arguments(CLEAN.replace("billing/*", "a "), "line 7: the pattern 'a ' ends with a blank"),
+                arguments(CLEAN.replace("billing/*", "a "), "line 7: the pattern 'a ' ends with a space"),
                 arguments(CLEAN.replace("billing/*", "a\\nb"), "line 7: the pattern 'a\\x0ab' has a control"),
                 arguments(CLEAN.replace("billing/*", "a".repeat(513)), "is longer than 512 characters"),
                 arguments(CLEAN.replace("\"config/mode\"", "“mode”"), "line 8: the pattern '“mode”' has quotation"),

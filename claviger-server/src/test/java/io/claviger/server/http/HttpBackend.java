@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A client of the HTTP API for the contract, which follows the rules of {@code docs/languages.md}. Calls that do not wait
+ * A client of the HTTP API for the contract, which follows the rules of {@code docs/http.md}. Calls that do not wait
  * run on the caller's thread. Holders come from the engine, since only the console's API lists them.
  */
 final class HttpBackend implements LockBackend {

@@ -131,7 +131,7 @@ class ConsoleE2eTest extends BrowserTest {
     @Test
     void O6_theLastRunsOfEachJobAreShown_asText() throws Exception {
         visit("jobs");
-        assertShows(main(), "No one-time job has run");
+        assertShows(main(), "No run-once job has run");
         LockClient client = client("backup.sh", "db-1");
         client.once("<b>nightly</b>", "<img src=x onerror=alert(1)>").run(attempt -> {});
         Once migrate = client.once("migrate", "v42");
