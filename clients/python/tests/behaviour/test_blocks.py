@@ -51,10 +51,15 @@ def released(lock):
     lock.release()
 
 
-BLOCKS = [statement, wrapped, stacked, by_hand]
+def tried(lock):
+    yield lock.try_acquire()
+    lock.release()
 
 
-@pytest.mark.parametrize("block", [*BLOCKS, released])
+BLOCKS = [statement, wrapped, stacked, by_hand, released, tried]
+
+
+@pytest.mark.parametrize("block", BLOCKS)
 def test_S1_generators_of_one_thread_end_in_any_order(client, name, block):
     lock = client.lock(name, capacity=3)
     blocks = [block(lock) for _ in range(3)]
@@ -74,7 +79,7 @@ def test_S1_a_block_ends_in_the_thread_that_has_begun_another(client, name, bloc
     assert not old.valid and new.valid
 
 
-@pytest.mark.parametrize("kind", ["statement", "wrapper", "stack"])
+@pytest.mark.parametrize("kind", ["statement", "wrapper", "stack", "release"])
 def test_S1_asynchronous_generators_end_in_other_tasks(client, name, kind):
     lock = client.lock(name, capacity=2)
 
@@ -82,6 +87,9 @@ def test_S1_asynchronous_generators_end_in_other_tasks(client, name, kind):
         if kind == "stack":
             async with contextlib.AsyncExitStack() as stack:
                 yield await stack.enter_async_context(lock)
+        elif kind == "release":
+            yield await lock.try_acquire_async()
+            await lock.release_async()
         else:
             async with Wrapper(lock) if kind == "wrapper" else lock as lease:
                 yield lease
@@ -93,6 +101,24 @@ def test_S1_asynchronous_generators_end_in_other_tasks(client, name, kind):
         assert [each async for each in second] == [] and not new.valid
 
     asyncio.run(main())
+
+
+def test_S1_a_generator_without_a_lease_releases_none_of_another(client, name):
+    def careless(lock):
+        try:
+            yield lock.acquire(timeout=0)
+        finally:
+            lock.release()
+
+    lock = client.lock(name)
+    first = careless(lock)
+    lease = next(first)
+    with pytest.raises(RuntimeError, match="has not acquired"):
+        next(careless(lock))
+    assert lease.valid
+    client.close()
+    with pytest.raises(claviger.LockLostError):
+        next(first)
 
 
 def test_S1_the_end_of_a_lost_block_leaves_the_next_holder_alone(client, server, name):
