@@ -56,6 +56,30 @@ def test_S1_greenlets_neither_continue_a_call_in_a_child_nor_stop_renewals(serve
     succeeds(start(code, server.url, name, first=first))
 
 
+@pytest.mark.parametrize("library", PATCHES)
+def test_a_greenlet_writes_the_warnings_because_a_handler_belongs_to_its_thread(start, library):
+    code = """
+        import logging, claviger.testing
+        seen = []
+
+        class Handler(logging.Handler):
+            def emit(self, record):
+                seen.append((get_ident(), record.getMessage()))
+
+        logging.getLogger().addHandler(Handler())
+        claviger.testing.MemoryServer().connect().lock("forgotten").acquire()
+        while not seen:
+            time.sleep(0.05)
+        assert seen[0][0] == get_ident() and "was not released" in seen[0][1]
+        """
+    succeeds(start(code, first="from _thread import get_ident\n" + PATCHES[library]))
+
+
+def test_a_replaced_class_of_http_client_gets_no_call(client, name, monkeypatch):
+    monkeypatch.setattr("http.client.HTTPConnection", None)  # VCR.py puts one there that replays old answers.
+    assert client.lock(name).try_acquire().valid
+
+
 def test_S9_a_storm_of_signals_that_raise_leaves_nothing(server, name, start):
     code = """
         import random, signal

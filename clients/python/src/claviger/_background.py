@@ -19,7 +19,6 @@ import contextlib
 import functools
 import heapq
 import itertools
-import logging
 import math
 import os
 import sys
@@ -28,10 +27,9 @@ from collections.abc import Callable
 from . import _native
 from ._clock import steady
 from ._errors import RejectedError
+from ._log import Warnings, log
 
 Job = Callable[[], object]
-
-log = logging.getLogger("claviger")
 
 # Python 3.12 starts no thread once the main thread has ended, so a few are started early and kept.
 STARTS_EARLY = sys.version_info[:2] == (3, 12)
@@ -39,6 +37,8 @@ _KEPT_THREADS = 6 if STARTS_EARLY else 2
 _IDLE_SECONDS = 30.0
 # A wait stands still while the machine is suspended, so the clock is read at least this often.
 _MAX_SLEEP = 0.5
+# While timers are being set, the clock is read this often. A timer that is due later then wakes no thread.
+_BUSY_SLEEP = 0.04
 
 
 class Timer:
@@ -71,8 +71,10 @@ class Workers:
         self._numbers = itertools.count()
         self._purge_at = 64
         self._wakes_at = math.inf
+        self._has_new_timers = False
         self._bell = _native.mutex()
-        self._log = Lane(self, 1)
+        self.warnings = Warnings(Lane(self, 1).submit, lambda: self.inherited)
+        self.warn = self.warnings.add
 
     @property
     def inherited(self) -> bool:
@@ -98,10 +100,6 @@ class Workers:
             self.has_no_threads = not self._threads
         self.is_started = True
 
-    def warn(self, message: str, *arguments: object) -> None:
-        """Logs a warning. A slow handler delays only other warnings."""
-        self._log.submit(functools.partial(log.warning, message, *arguments))
-
     def after(self, seconds: float, job: Job) -> Timer:
         timer, due = Timer(job), steady() + seconds
         with self.mutex:
@@ -109,6 +107,7 @@ class Workers:
                 self._timers = sorted(entry for entry in self._timers if entry[2].job is not None)
                 self._purge_at = 2 * len(self._timers) + 64
             heapq.heappush(self._timers, (due, next(self._numbers), timer))
+            self._has_new_timers = True
             if due < self._wakes_at:
                 self._wakes_at = due
                 if self._bell.locked():
@@ -163,6 +162,9 @@ class Workers:
                 if job is not None:
                     self.submit(job)
             self._wakes_at = self._timers[0][0] if self._timers else math.inf
+            if self._has_new_timers:
+                self._has_new_timers = False
+                self._wakes_at = min(self._wakes_at, now + _BUSY_SLEEP)
             return self._wakes_at - now
 
 
@@ -227,6 +229,8 @@ def workers() -> Workers:
     found = _by_pid.get(pid) or _by_pid.setdefault(pid, Workers())
     if not found.is_started:
         found.start()
+    if (library := _native.green_library()) and not found.is_own_thread():
+        found.warnings.enlist(library)
     return found
 
 

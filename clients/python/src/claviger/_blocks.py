@@ -24,6 +24,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from . import _background
 from ._claim import Claim
+from ._log import log
 
 if TYPE_CHECKING:
     from ._lease import Lease
@@ -147,7 +148,7 @@ class LooseBlocks:
         if not ended or own[0].is_counted:
             self._count_an_exit()
         if not ended and any(not block.is_counted for block in self._open):
-            _background.log.warning(
+            log.warning(
                 "cannot tell which block of the lock %r ends, so its lease is kept until the others have ended."
                 " Use 'with', or call client.lock() for each block",
                 name,

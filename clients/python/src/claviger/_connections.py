@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import collections
-import http.client
+from http.client import HTTPConnection, HTTPException, IncompleteRead  # Not the replacements of a VCR.py cassette.
 from typing import Protocol
 
 from ._answer import Answer, Call
@@ -49,7 +49,7 @@ class Network(Protocol):
 class _Connection:
     def __init__(self, server: Server, has_tls: bool) -> None:
         self.socket = Socket()
-        self.http = http.client.HTTPConnection(server.host, server.port)
+        self.http = HTTPConnection(server.host, server.port)
         self.http.default_port = 443 if has_tls else 80
         self.http.sock = self.socket
         self.idle_since = 0.0
@@ -89,11 +89,11 @@ class Connections:
             with connection.http.getresponse() as response:
                 body = response.read(_MAX_BODY_BYTES)
                 if response.length or response.read(1):
-                    raise http.client.IncompleteRead(b"")
+                    raise IncompleteRead(b"")
         except BaseException as failure:
             if connection is not None:
                 self._discard(connection)
-            if not isinstance(failure, (OSError, http.client.HTTPException)):
+            if not isinstance(failure, (OSError, HTTPException)):
                 raise
             if sent is not None:
                 self._discard_all(idle)

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any, Generic, Literal, NoReturn, TypeVar, cast
 
 from . import _arguments, _decorators, _lease, _records
 from ._arguments import Duration
-from ._background import log
 from ._blocks import Block, Exit, LooseBlocks, fetched_block
 from ._claim import Claim, Epilogue
 from ._errors import LockBusyError, UnavailableError
 from ._holders import Holders
 from ._lease import Lease
+from ._log import log
 from ._process import Share, Shares
 from ._request import TRY_SECONDS, Request, Terms
 
@@ -127,7 +127,8 @@ class Lockable(Generic[L]):
     def release(self) -> None:
         """Releases the lease that this thread or task has acquired from this object, like `Lease.release`.
 
-        Raises RuntimeError if it has none. The lease of a `with` block does not count.
+        Raises RuntimeError if it has none. The lease of a `with` block does not count. A generator releases its own
+        lease, in whichever thread or task it continues.
         """
         claim = None
         try:
@@ -241,7 +242,8 @@ class Lockable(Generic[L]):
         if claim is None:
             raise RuntimeError(
                 f"cannot release the lock {self.name!r}: this thread or task has not acquired it with acquire() of"
-                " this object. In a block, or in another thread or task, call release() of the lease"
+                " this object. In a block, or in another thread or task, call release() of the lease."
+                " asyncio.wait_for, shield and gather can run a call in another task"
             )
         return claim
 

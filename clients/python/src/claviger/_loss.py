@@ -8,9 +8,10 @@ import sys
 from collections.abc import Callable, Generator
 
 from . import _arguments, _native
-from ._background import Job, Workers, log
+from ._background import Job, Workers
 from ._clock import Instant, steady
 from ._errors import RejectedError
+from ._log import log
 from ._pending import Pending
 
 # The loss is signalled this much early, because the thread that signals it may have to wait for the interpreter.

@@ -14,11 +14,11 @@ from dataclasses import dataclass
 from typing import NoReturn
 
 from . import _arguments, _native, _records, _runs
-from ._background import log
 from ._clock import steady
 from ._errors import AttemptsExhaustedError, ClavigerError, ConflictError, LockLostError, RejectedError
 from ._lease import Lease
 from ._lock import Lock
+from ._log import log
 from ._pending import Pending
 from ._process import Shares, closed
 from ._runs import Run

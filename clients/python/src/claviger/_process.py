@@ -163,8 +163,11 @@ def _after_fork() -> None:
 def _at_exit() -> None:
     _exiting.append(_native.thread_id())
     deadline = steady() + RELEASE_TIMEOUT
-    for closing in [share.close("the interpreter exits") for share in list(_shares) if not share.workers.inherited]:
+    own = [share for share in list(_shares) if not share.workers.inherited]
+    for closing in [share.close("the interpreter exits") for share in own]:
         closing.wait(deadline - steady())
+    for share in own:
+        share.workers.warnings.write()
 
 
 if hasattr(os, "register_at_fork"):
