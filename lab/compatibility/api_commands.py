@@ -26,23 +26,27 @@ def script(release: Optional[Release] = None) -> list[str]:
     return [line for commit, lines in SCRIPT.items() if not release or release.includes(commit) for line in lines]
 
 
+def class_archive(place: Place, dist: Path, may_write: bool = False) -> str:
+    """Returns a Java option that halves the time of a client, if its distribution was built without class archives."""
+    archive = place.folder / f"{dist.parents[2].name}.jsa"
+    if archive.exists():
+        return f"-XX:SharedArchiveFile={archive}"
+    return f"-XX:ArchiveClassesAtExit={archive}" if may_write and not (dist / "lib/client.jsa").exists() else ""
+
+
 def attempt(place: Place, dist: Path, url: str, *words: str) -> Result:
     """The new commands start as a user starts them. For those of a release, only the answers of the server can change."""
     command = dist / "bin/claviger", "--url", url, *words
-    if dist == place.dist:
-        return place.attempt(*command)
-    if words[0] != "run":
+    if dist != place.dist and words[0] != "run":
         return place.attempt_quickly(dist, *command[1:])
-    # A release is built without class archives. Its first job writes one, which halves the time of the others.
-    archive = place.folder / f"{dist.parents[2].name}.jsa"
-    return place.attempt(*command, java=f"-XX:{'SharedArchiveFile' if archive.exists() else 'ArchiveClassesAtExit'}={archive}")
+    return place.attempt(*command, java=class_archive(place, dist, may_write=True))
 
 
 def hold(place: Place, dist: Path, url: str, name: str) -> tuple[Process, str]:
     """Returns a process that holds a lock, and its token."""
     with (log := place.folder / f"hold-{name}.log").open("w") as file:
         holder = place.start(dist / "bin/claviger", "hold", "--url", url, "--actor", name, "--session-ttl", "5m", name,
-                             stdout=file, stderr=file)
+                             java=class_archive(place, dist), stdout=file, stderr=file)
     until(lambda: "\n" in log.read_text() or holder.poll() is not None, "claviger hold")
     said = log.read_text().split()
     require(said[:3] == ["held", name, "token"], f"claviger hold says: {' '.join(said)[:300]}")

@@ -79,13 +79,14 @@ def settings(text: str) -> dict[str, str]:
 
 def compare_settings(place: Place, old: Path, new: Path) -> Iterator[str]:
     for (program, *words), prints, reads in SETTINGS:
-        title, config = " ".join([program, *words]), place.run(old / "bin" / program, *words, prints)
+        title = " ".join([program, *words])
+        config, file = ask(place, old, program, *words, prints).expect(0, title), f"{old.parents[2].name}.yaml"
         require(settings(config), f"{title} {prints} of the release prints no settings")
-        (place.folder / "old.yaml").write_text(config)
-        status, _, err = place.attempt(new / "bin" / program, *words, reads, "old.yaml", prints)
+        (place.folder / file).write_text(config)
+        status, _, err = ask(place, new, program, *words, reads, file, prints)
         if status:
             yield f"{title} refuses the settings of the release: {err.strip()[:200]}"
-        defaults = settings(place.attempt(new / "bin" / program, *words, prints).out)
+        defaults = settings(ask(place, new, program, *words, prints).out)
         for key, value in settings(config).items():
             if defaults.get(key) != value:
                 yield f"the default of {key} in {title} was {value}, and is {defaults.get(key)}"

@@ -10,7 +10,7 @@ import api_http
 import api_openapi
 import api_python
 from api_facts import lost
-from place import ROOT, Failure, Json, Place, Process, distribution_in
+from place import ROOT, Failure, Place, Process, distribution_in
 from releases import Release
 
 
@@ -31,15 +31,16 @@ def use_clients(place: Place, checkout: Path, lines: list[str]) -> set[str]:
     found = api_commands.use(place, dist, place.url(), lines)
     for program, *words in (["tcpnetlock_do", "--host", "127.0.0.1", "--port", str(place.port + 6), "--", "true"],
                             ["ldlm-lock", "-s", "socket", "list"]):
-        found.add(f"{program}: status {place.attempt(dist / 'bin' / program, *words).status}")
+        result = place.attempt(dist / "bin" / program, *words, java=api_commands.class_archive(place, dist))
+        found.add(f"{program}: status {result.status}")
     return found | api_python.use(place, checkout, api_http.address(place))
 
 
 @functools.cache
-def use_new(place: Place) -> tuple[set[str], Json]:
-    """Returns the facts of the new server with the new clients, and its description."""
+def use_new(place: Place) -> set[str]:
+    """Returns the facts of the new server with the new clients. They serve for all releases."""
     with server(place, place.dist):
-        return use_clients(place, ROOT, api_commands.script()) | api_http.use(place), api_http.description(place)
+        return use_clients(place, ROOT, api_commands.script()) | api_http.use(place)
 
 
 def breaks(place: Place, release: Release) -> Iterator[str]:
@@ -54,13 +55,12 @@ def breaks(place: Place, release: Release) -> Iterator[str]:
         except Failure as failure:
             yield f"an upgrade while a job holds a lock: {failure}"
     try:
-        new_facts, new_description = use_new(place)
-        yield from (f"/openapi.json: {text}" for text in api_openapi.compare(description, new_description))
-        yield from lost("new clients, new server", clients | http, new_facts)
+        yield from lost("new clients, new server", clients | http, use_new(place))
     except Failure as failure:
         yield f"new clients, new server: {failure}"
     try:
         with server(place, place.dist):
+            yield from (f"/openapi.json: {text}" for text in api_openapi.compare(description, api_http.description(place)))
             yield from lost("old clients, new server", clients, use_clients(place, release.checkout, lines))
     except Failure as failure:
         yield f"old clients, new server: {failure}"

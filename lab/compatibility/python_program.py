@@ -5,12 +5,13 @@ gives. Add calls, but never adapt one to a later package."""
 import asyncio
 import contextlib
 import json
+import os
 import sys
 import threading
 import time
 import urllib.request
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Optional
 
 sys.path.insert(0, sys.argv[1])
 import claviger  # type: ignore[import-not-found]
@@ -80,6 +81,26 @@ def jobs(client: Any) -> None:
     show("a job without attempts", lambda: failing.run(lambda _: None))
 
 
+def variables() -> None:
+    """`connect` opens no connection. That it reads a variable shows when it refuses the value, or needs it."""
+    def connect(name: str, value: str, url: Optional[str]) -> str:
+        os.environ[name] = value
+        try:
+            claviger.connect(url).close()
+        except ValueError:
+            return "refused"
+        finally:
+            del os.environ[name]
+        return "accepted"
+
+    server = sys.argv[2]
+    calls = [("URL", server, None), ("HTTP_PORT", server.rpartition(":")[2], server.replace("http:", "claviger:")),
+             ("PASSWORD", "two\nlines", server), ("LABEL", "x" * 100_000, server)]
+    calls += [(name, "nonsense", server) for name in ("CONNECT_TIMEOUT", "PASSWORD_FILE", "TLS", "TLS_CA", "TLS_CERT", "TLS_KEY")]
+    for name, value, url in calls:
+        print(f"Python, the variable CLAVIGER_{name}: result {connect(f'CLAVIGER_{name}', value, url)}")
+
+
 async def coroutines(client: Any) -> object:
     async def task(attempt: Any) -> bytes:
         return bytes([attempt.number])
@@ -92,6 +113,7 @@ async def coroutines(client: Any) -> object:
     return second, (await client.records.get_async("python/async")).value, outcome.result
 
 
+variables()
 with claviger.connect(sys.argv[2], label="python", connect_timeout=PATIENCE) as connected:
     for use in locks, loss, records, jobs:
         use(connected)
