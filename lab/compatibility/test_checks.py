@@ -153,6 +153,9 @@ class ApiTest(unittest.TestCase):
                 self.assertTrue(api_flags.accepted(place, place.dist, command, flag, page))
                 self.assertFalse(api_flags.accepted(place, place.dist, command, "--removed", page))
             self.assertIsNone(api_flags.help_page(place, place.dist, ["claviger", "removed"]))
+            # The help lists them in groups.
+            commands = api_flags.subcommands(api_flags.help_page(place, place.dist, ["claviger"]))
+            self.assertLessEqual({"run", "ls", "serve", "completion"}, set(commands))
 
     def test_spring(self):
         before = {"a": {"type": "T", "defaultValue": 1}, "b": {"type": "T"}, "c": {"type": "T"}}
