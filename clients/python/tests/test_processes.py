@@ -31,6 +31,15 @@ def test_the_exit_of_the_interpreter_releases(server, name, start):
     assert holder.communicate(timeout=LIMIT)[0] == "True\n" and server.is_free(name)
 
 
+def test_the_exit_of_the_interpreter_waits_for_the_warnings(start):
+    code = """
+        import logging, claviger.testing
+        logging.getLogger("claviger").addFilter(lambda _: time.sleep(0.3) or True)
+        lease = claviger.testing.MemoryServer().connect().lock("kept").acquire()
+        """
+    assert start(code).communicate(timeout=LIMIT)[1] == "lost the lock 'kept': the interpreter exits\n"
+
+
 def test_S7_a_paused_holder_finds_its_lock_lost(client, server, name, start):
     code = """
         with claviger.connect(sys.argv[1]).lock(sys.argv[2], ttl=2) as lease:

@@ -73,7 +73,8 @@ class Workers:
         self._wakes_at = math.inf
         self._has_new_timers = False
         self._bell = _native.mutex()
-        self.warnings = Warnings(Lane(self, 1).submit, lambda: self.inherited)
+        self.log_lane = Lane(self, 1)
+        self.warnings = Warnings(self.log_lane.submit, lambda: self.inherited)
         self.warn = self.warnings.add
 
     @property

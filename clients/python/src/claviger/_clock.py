@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import functools
 import sys
 import time
+from collections.abc import Callable
 from typing import NamedTuple
 
 
@@ -15,18 +17,18 @@ def _unfrozen(name: str) -> float:
     return float(read())
 
 
-def steady() -> float:
-    """Returns the seconds of a monotonic clock."""
-    if sys.platform == "linux":
-        return time.clock_gettime(time.CLOCK_BOOTTIME)
-    else:
-        return _unfrozen("monotonic")
+steady: Callable[[], float]
+"""Returns the seconds of a monotonic clock."""
+if sys.platform == "linux":
+    steady = functools.partial(time.clock_gettime, time.CLOCK_BOOTTIME)
+else:
+    steady = functools.partial(_unfrozen, "monotonic")
 
 
 def _wall() -> float:
-    hatch = getattr(sys.modules.get("time_machine"), "escape_hatch", None)
+    hatch = getattr(sys.modules["time_machine"], "escape_hatch", None) if "time_machine" in sys.modules else None
     if hatch is None:
-        return _unfrozen("time")
+        return _unfrozen("time") if "freezegun.api" in sys.modules else time.time()
     while True:  # Another thread can begin or end a travel at any moment.
         try:
             if hatch.is_travelling():

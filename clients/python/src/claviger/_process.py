@@ -26,6 +26,7 @@ T = TypeVar("T")
 
 RELEASE_TIMEOUT = 5.0
 """The longest time for which a caller waits for the confirmation of a release."""
+_LOG_TIMEOUT = 5.0
 
 
 class Member(Protocol):
@@ -166,8 +167,12 @@ def _at_exit() -> None:
     own = [share for share in list(_shares) if not share.workers.inherited]
     for closing in [share.close("the interpreter exits") for share in own]:
         closing.wait(deadline - steady())
-    for share in own:
-        share.workers.warnings.write()
+    for share in own[:1]:
+        # The interpreter aborts if it ends while a worker writes to stderr.
+        if _native.green_library() is None:
+            share.call(share.workers.log_lane, share.workers.warnings.write).wait(_LOG_TIMEOUT)
+        else:
+            share.workers.warnings.write()
 
 
 if hasattr(os, "register_at_fork"):
