@@ -1,4 +1,4 @@
-"""A faulty network, a restart, and a change of the leader."""
+"""A faulty network, a restart, and a failover."""
 
 import contextlib
 import threading

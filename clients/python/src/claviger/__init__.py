@@ -1,4 +1,4 @@
-"""Distributed locks, semaphores, pools, records and one-time jobs on a Claviger server.
+"""Distributed locks, semaphores, pools, records and run-once jobs on a Claviger server.
 
     client = claviger.connect("http://localhost:3145")
     with client.lock("invoices/42") as lease:

@@ -55,5 +55,5 @@ class Claim(abc.ABC):
         """Releases or withdraws the request. Further calls do nothing."""
 
     def withdraw(self) -> None:
-        """Ends a request whose grant has never reached its caller, so that its minimum time does not count (S15)."""
+        """Ends a request whose grant has never reached its caller, so that its minimum hold time does not count (S15)."""
         self.end(True)

@@ -31,7 +31,7 @@ class ConflictError(ClavigerError):
 
 
 class AttemptsExhaustedError(ClavigerError):
-    """A one-time job has used all its attempts without a success. The task did not run."""
+    """A run-once job has used all its attempts without a success. The task did not run."""
 
 
 class RejectedError(ClavigerError):

@@ -163,7 +163,7 @@ async def finish_async(ending: list[Claim], reported: list[Claim], failure: Base
 
 
 def report(claim: Claim, failure: BaseException | None) -> None:
-    """Raises a loss at the end of a block. For a one-time job, the record decides instead."""
+    """Raises a loss at the end of a block. For a run-once job, the record decides instead."""
     claim.is_released = True
     if failure is None and claim.epilogue is None and not claim.workers.inherited:
         cause = claim.validity.loss()

@@ -44,7 +44,7 @@ class _Request:
     token: int = 0
     kept_until: float = 0
     has_ended: bool = False
-    """An ended grant stays for its minimum time."""
+    """An ended grant stays for its minimum hold time."""
     changed: Pending[None] = field(default_factory=lambda: Pending(_background.workers()))
 
 
@@ -188,7 +188,7 @@ class Memory:
         self._tell(request)
         waiting = [each for each in self._settle(request.fields["name"]) if not each.token]
         if waiting and request.kept_until:
-            self._tell(waiting[0])  # Its call must wake when the minimum time ends.
+            self._tell(waiting[0])  # Its call must wake when the minimum hold time ends.
 
     def _settle(self, name: str) -> list[_Request]:
         """Grants in order what is free, and returns the holders and waiters."""

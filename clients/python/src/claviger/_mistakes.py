@@ -35,7 +35,7 @@ def check_key(name: str, key: str) -> None:
     elif _ADDRESS.search(key):
         warn(f"{begin} has the address of an object, so each process runs the job")
     elif key != key.strip() or any(unicodedata.category(each) in ("Cc", "Cf") for each in key):
-        warn(f"{begin} has a blank at an end or an invisible character, so the job also runs for the key without it")
+        warn(f"{begin} has a space at an end or an invisible character, so the job also runs for the key without it")
     elif re.fullmatch(r"""b?(["']).*\1""", key):
         warn(f"{begin} has quotation marks, so the job also runs for the key without them")
 

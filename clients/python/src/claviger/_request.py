@@ -20,7 +20,7 @@ from ._renewals import Renewals, cause_of_loss, valid_seconds
 from ._transport import ANSWER_TIMEOUT, GRACE
 
 TRY_SECONDS = 4.0
-"""How long a call that must not wait is repeated. That is enough for a change of the leader (L7)."""
+"""How long a call that must not wait is repeated. That is enough for a failover (L7)."""
 
 _RECHECK = 0.25
 _MAX_END_SECONDS = 120.0

@@ -1,4 +1,4 @@
-"""The record of a one-time job's run. Java and `claviger run --once` read and write the same keys and fields."""
+"""The record of a run-once job's run. Java and `claviger run --once` read and write the same keys and fields."""
 
 from __future__ import annotations
 

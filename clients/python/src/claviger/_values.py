@@ -23,7 +23,7 @@ def _trim(text: str) -> str:
 
 
 def clean(text: str) -> str:
-    """Removes line ends, byte order marks and blanks around a value, and one pair of quotation marks."""
+    """Removes line ends, byte order marks and spaces around a value, and one pair of quotation marks."""
     value = _trim(text)
     quoted = len(value) > 1 and value[0] in _QUOTES and value.find(_QUOTES[value[0]], 1) == len(value) - 1
     return _trim(value[1:-1]) if quoted else value
@@ -93,6 +93,6 @@ def password_of_file(what: str, name: object) -> str:
 
 
 def _lines(text: str) -> list[str]:
-    """Returns the lines that show something. If there are none, a line of blanks is the password."""
+    """Returns the lines that show something. If there are none, a line of spaces is the password."""
     lines = re.split(r"\r\n|\r|\n", text)
     return [line for line in lines if _trim(line)] or [line for line in lines if line.replace("\ufeff", "")][:1]

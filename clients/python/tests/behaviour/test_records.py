@@ -1,4 +1,4 @@
-"""Records, and the one-time jobs that are stored in them."""
+"""Records, and the run-once jobs that are stored in them."""
 
 import asyncio
 import datetime
