@@ -84,7 +84,7 @@ class Exit:
         frame, block = sys._getframe(1), Block(instance)
         if instance is None:
             function = functools.partial(self._function, block)
-        elif frame.f_code.co_code[frame.f_lasti] in _WITH:
+        elif frame.f_code.co_code[_instruction(frame)] in _WITH:
             function = functools.partial(self._function, block, instance)
             if self._prepare is not None:
                 self._prepare(instance, block)
@@ -170,8 +170,16 @@ def _outside_of_wrappers(frame: FrameType) -> FrameType:
     return frame
 
 
-def _enters_a_statement(frame: FrameType) -> bool:
+def _instruction(frame: FrameType) -> int:
+    """Returns the index of the running instruction. Before Python 3.11, `f_lasti` can be that of its prefix."""
     code, index = frame.f_code.co_code, frame.f_lasti
+    while code[index] == opcode.EXTENDED_ARG:
+        index += 2
+    return index
+
+
+def _enters_a_statement(frame: FrameType) -> bool:
+    code, index = frame.f_code.co_code, _instruction(frame)
     while index > 0 and code[index] in _CALLS_ENTER:
         index -= 2
     return code[index] in _WITH

@@ -36,6 +36,17 @@ def wrapped(lock):
     yield from statement(Wrapper(lock))
 
 
+def long_statement(lock):
+    """Before Python 3.11, the instruction that enters a long block has a prefix."""
+    scope = {}
+    exec("def block(lock):\n with lock as lease:\n" + "  len('')\n" * 200 + "  yield lease", scope)
+    return scope["block"](lock)
+
+
+def long_wrapped(lock):
+    return long_statement(Wrapper(lock))
+
+
 def stacked(lock):
     with contextlib.ExitStack() as stack:
         yield stack.enter_context(lock)
@@ -56,7 +67,7 @@ def tried(lock):
     lock.release()
 
 
-BLOCKS = [statement, wrapped, stacked, by_hand, released, tried]
+BLOCKS = [statement, wrapped, long_statement, long_wrapped, stacked, by_hand, released, tried]
 
 
 @pytest.mark.parametrize("block", BLOCKS)
