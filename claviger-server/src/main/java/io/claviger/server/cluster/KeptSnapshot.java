@@ -5,6 +5,7 @@ import io.claviger.engine.CorruptDataException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,9 +49,10 @@ final class KeptSnapshot {
         users.incrementAndGet();
     }
 
-    void release() {
+    /** Removes a user. After the last one, the executor deletes the files. */
+    void release(Executor deleting) {
         if (users.decrementAndGet() == 0) {
-            delete.run();
+            deleting.execute(delete);
         }
     }
 

@@ -152,7 +152,7 @@ final class OpenSnapshot extends SnapshotReader {
         if (!closed) {
             closed = true;
             FileService.getInstance().removeReader(sentAs);
-            snapshot.release();
+            snapshot.release(background);
         }
     }
 }

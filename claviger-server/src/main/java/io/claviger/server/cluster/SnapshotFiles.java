@@ -213,13 +213,10 @@ final class SnapshotFiles extends LocalSnapshotStorage {
         // JRaft deletes a former snapshot when its last reader is closed.
         SnapshotReader reader = super.open();
         Path named = directory.resolve(Snapshot.JRAFT_SNAPSHOT_PREFIX + meta.getLastIncludedIndex());
-        replaceNewest(new KeptSnapshot(
-                named,
-                meta,
-                () -> background.execute(() -> {
-                    reach(SnapshotStep.DELETE);
-                    Utils.closeQuietly(reader);
-                })));
+        replaceNewest(new KeptSnapshot(named, meta, () -> {
+            reach(SnapshotStep.DELETE);
+            Utils.closeQuietly(reader);
+        }));
     }
 
     private synchronized void replaceNewest(KeptSnapshot next) {
@@ -230,10 +227,17 @@ final class SnapshotFiles extends LocalSnapshotStorage {
         newest = next;
     }
 
-    /** Deletes the snapshots before the newest one, as soon as nothing reads them. Returns at once. */
-    synchronized void deleteFormer() {
-        former.forEach(KeptSnapshot::release);
-        former.clear();
+    /**
+     * Deletes the snapshots before the newest one, so that the next one has their space. One that is being read stays until
+     * its reader is closed. <b>Blocks.</b>
+     */
+    void deleteFormer() {
+        List<KeptSnapshot> ended;
+        synchronized (this) {
+            ended = List.copyOf(former);
+            former.clear();
+        }
+        ended.forEach(snapshot -> snapshot.release(Runnable::run));
     }
 
     /** Announces a step that cannot fail. */

@@ -110,6 +110,15 @@ class SnapshotFilesTest {
     }
 
     @Test
+    void theSpaceOfAFormerSnapshotIsFreeBeforeTheNextOneBegins() throws Exception {
+        SnapshotFiles files = SnapshotFiles.open(folder.resolve("node"), 1, never -> {}, SnapshotStep.Listener.NONE);
+        store(files, 3, "former");
+        store(files, 9, "newest");
+        files.deleteFormer();
+        assertThat(folder.resolve("node").toFile().list()).containsExactly("snapshot_9");
+    }
+
+    @Test
     void S12_aSnapshotThatHasReplacedTheLastOneIsLoaded_thoughANewLeaderCancelsTheDownload() throws Exception {
         SnapshotFiles follower = withSnapshot("follower", 3);
         try (SnapshotReader sent =
