@@ -1,6 +1,7 @@
 """The roles and limits of an access file."""
 
 import hashlib
+import pickle
 
 import claviger
 import pytest
@@ -36,6 +37,12 @@ def test_S14_a_missing_role_is_never_busy_or_absent(connect):
             with pytest.raises(claviger.AccessDeniedError, match="worker may not .* Add the role") as denied:
                 call()
             assert (denied.value.code, denied.value.maybe_applied) == ("not_allowed", False)
+
+
+def test_a_pickled_lock_keeps_its_identity(connect):
+    with connect("worker") as client:
+        with pickle.loads(pickle.dumps(client.lock("jobs/pickled"))):
+            assert client.lock("jobs/pickled").try_acquire() is None
 
 
 def test_S14_the_role_lock_is_enough_for_a_job(connect):

@@ -135,13 +135,13 @@ def test_a_lock_is_kept_while_a_test_moves_the_clocks(client, name, freeze):
                 client.lock(name, timeout=0.05).acquire()
 
 
-def test_a_lock_is_pickled_without_its_leases_and_never_with_a_password(client, server, name):
+def test_a_lock_is_pickled_without_its_leases_and_never_with_tls(client, name):
     lock = client.lock(name)
     with lock:
         assert pickle.loads(pickle.dumps(lock)).try_acquire() is None
-    secret = claviger.connect(server.url, password="secret")
+    secret = claviger.connect("https://127.0.0.1:1")
     for each in secret.lock(name), secret.pool(name, ["a"]), secret.records:
-        with pytest.raises(TypeError, match="has a password"):
+        with pytest.raises(TypeError, match="uses TLS"):
             pickle.dumps(each)
 
 

@@ -123,9 +123,9 @@ class Shares:
         return self
 
     def __reduce__(self) -> tuple[type[Shares], tuple[Settings]]:
-        if self.settings.password is not None or self.settings.tls is not None or type(self) is not Shares:
+        if self.settings.tls is not None or type(self) is not Shares:
             raise TypeError(
-                "this object cannot be pickled, because its client has a password, uses TLS or is in memory."
+                "this object cannot be pickled, because its client uses TLS or is in memory."
                 " Pass the name instead, and call claviger.connect() in the other process"
             )
         return Shares, (self.settings,)
