@@ -161,7 +161,7 @@ class TypedValuesTest {
             http-port: true         | is not a port
             data-dir: ~             | a ~ alone means no value
             data-dir: '%h/data'     | has the placeholder '%h'
-            data-dir: '/srv/data '  | ends with a blank
+            data-dir: '/srv/data '  | ends with a space
             tls-key: ${DIR}/key.pem | has the placeholder '${DIR}'
             cluster: []             | has no value
             """)
