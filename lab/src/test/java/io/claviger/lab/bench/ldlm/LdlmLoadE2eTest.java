@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.lab.bench.ldlm.LdlmLoadOptions.Wire;
+import io.claviger.ldlm.LdlmClient;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
@@ -28,6 +29,11 @@ class LdlmLoadE2eTest {
                 .httpPort(0)
                 .build();
         try (ClavigerServer server = ClavigerServer.start(config)) {
+            // The first call of a cold server can outlast the whole measurement.
+            int port = address(server, Wire.GRPC).getPort();
+            try (LdlmClient first = LdlmClient.connect("localhost:" + port)) {
+                first.lock("first").unlock();
+            }
             String line = LdlmLoad.run(options(wire, address(server, wire))).toString();
             assertThat(line)
                     .contains("\"connections\": 4")
