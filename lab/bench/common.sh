@@ -115,7 +115,7 @@ shown() {
 }
 
 free_port() {
-  python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'
+  lab/free-port
 }
 
 # Waits until somebody listens: wait_for_port PORT

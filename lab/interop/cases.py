@@ -1,10 +1,12 @@
 """What the suites of this folder have in common: cases, their outcome, and checks."""
 
 import re
-import socket
+import subprocess
+import sys
 import threading
 import time
 import traceback
+from pathlib import Path
 
 TIMEOUT = 20.0
 """Seconds until anything that should happen has failed to."""
@@ -47,9 +49,7 @@ def contains(text, part):
 
 
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(('127.0.0.1', 0))
-        return probe.getsockname()[1]
+    return int(subprocess.check_output([sys.executable, Path(__file__).resolve().parents[1] / 'free-port']))
 
 
 class Report:

@@ -37,7 +37,8 @@ def prepared():
 def published(place, files, server, tools):
     """Runs test files; `server` and `tools` say whose programs are tested: 'ours' or 'original'."""
     folder = prepared()
-    env = dict(os.environ, PYTHONPATH=HERE, PYTHONDONTWRITEBYTECODE='1', CLAVIGER_BIN=place.ours,
+    env = dict(os.environ, PYTHONPATH=HERE + os.pathsep + os.path.dirname(HERE),
+               PYTHONDONTWRITEBYTECODE='1', CLAVIGER_BIN=place.ours,
                CLAVIGER_SERVER=server, ORIGINAL_PYTHON=sys.executable,
                PATH=os.path.dirname(sys.executable) + os.pathsep + os.environ['PATH'])
     if tools == 'ours':

@@ -6,6 +6,7 @@ import subprocess
 import time
 import types
 
+from cases import free_port
 from tcpnetlock.server import server as original
 
 
@@ -28,9 +29,7 @@ class OurServer:
 
     def __init__(self, host, port):
         if port == 0:
-            with socket.socket() as probe:
-                probe.bind((host, 0))
-                port = probe.getsockname()[1]
+            port = free_port()
         self.port = port
         self._context = types.SimpleNamespace(_locks=HeldNames(host, port))
         self.process = subprocess.Popen(
