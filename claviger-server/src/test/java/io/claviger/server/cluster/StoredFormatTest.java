@@ -5,15 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.server.log.CallerLog;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads a node's directory of format 2, so that a new version of JRaft or of this package cannot change it unnoticed. */
 class StoredFormatTest {
-    @Test
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "src/test/resources/directories/format-2",
+                "../lab/compatibility/released-data/cdc70433/cluster-stopped"
+            })
     @Tag("full")
-    void S12_aDirectoryOfFormat2_hasItsRecordsItsEntriesAndItsVote(@TempDir Path folder) throws Exception {
-        ReleasedData.unpack(Path.of("../lab/compatibility/released-data/cdc70433/cluster-stopped"), folder);
+    void S12_aDirectoryOfFormat2_hasItsRecordsItsEntriesAndItsVote(Path fixture, @TempDir Path folder)
+            throws Exception {
+        ReleasedData.unpack(fixture, folder);
         Path node = folder.resolve("data/a");
 
         FormerJournal.convert(node.resolve("cluster"));
