@@ -167,8 +167,9 @@ abstract class SafetyContract extends ContractFixture {
         assertFree(c.lock(name()));
     }
 
+    /** The scheduler decides the order here. A certain crossing needs a test that controls the backend's messages. */
     @Test
-    final void S9_crossingGrantIsReleased() {
+    final void S9_cancelThatRacesWithAReleaseLeavesNothing() {
         need(Capability.PUSHED_GRANTS);
         for (int i = 0; i < RACES; i++) {
             Lease holder = take(a.lock(name()));

@@ -20,6 +20,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
 import io.claviger.engine.CorruptDataException;
+import io.claviger.server.log.FileLog;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -27,8 +28,11 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies a snapshot from one directory to another, with JRaft's own copier. */
 class SnapshotFilesTest {
@@ -188,6 +192,31 @@ class SnapshotFilesTest {
         assertThatThrownBy(() -> open("node", 5)).hasMessageContaining("snapshot_9/state is damaged");
         assertThat(newest(open("node", 4))).isEqualTo("node");
         assertThatThrownBy(() -> open("node", 5)).hasMessageContaining("entry 4 is missing");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void S12_anInterruptedRepairIsNotUsed_andCanBeRepeated(int replacedFiles) throws Exception {
+        AtomicInteger left = new AtomicInteger(replacedFiles);
+        SnapshotFiles files = SnapshotFiles.open(folder.resolve("node"), 1, Runnable::run, step -> {
+            if (step == SnapshotStep.REPLACE && left.getAndDecrement() == 0) {
+                throw new IOException("No space left on device");
+            }
+        });
+        store(files, 3, "state");
+        for (File file : folder.resolve("node/snapshot_3").toFile().listFiles()) {
+            Files.writeString(file.toPath(), "damaged");
+        }
+        try (OpenSnapshot damaged = Objects.requireNonNull(files.open())) {
+            FileLog.Snapshot state = out -> out.write("state".getBytes(UTF_8));
+            assertThatThrownBy(() -> files.repair(damaged.kept(), state)).hasMessageContaining("No space");
+            assertThatThrownBy(() -> newest(files)).hasMessageContaining("is damaged");
+            assertThatThrownBy(() -> open("node", 4)).hasMessageContaining("is damaged");
+
+            files.repair(damaged.kept(), state);
+        }
+        assertThat(files.isDamaged()).isFalse();
+        assertThat(newest(open("node", 4))).isEqualTo("state");
     }
 
     @Test
