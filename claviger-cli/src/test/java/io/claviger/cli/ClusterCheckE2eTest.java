@@ -29,11 +29,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.util.SetSystemProperty;
 
 /** Compares the states of three nodes, and follows the repairs of {@code docs/recovery.md}. */
 @Tag("full")
 @Isolated("It reads the log messages of all nodes in this process, and sets a system property")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@SetSystemProperty(key = "claviger.cluster.election-millis", value = "10000") // Only the test changes the leader.
 class ClusterCheckE2eTest {
     private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
     private static final String ALARM = "The states of the nodes differ";

@@ -34,10 +34,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.util.SetSystemProperty;
 
 /** Three nodes with different access files: each lets {@code billing} lock the node's own name. */
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@SetSystemProperty(key = "claviger.cluster.election-millis", value = "10000") // Only the test changes the leader.
 class ClusterPermissionsE2eTest {
     private static final List<String> NODES = List.of("a", "b", "c");
 

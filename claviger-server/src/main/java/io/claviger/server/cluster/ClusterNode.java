@@ -45,13 +45,13 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     /** Without a leader, a node logs the reason every 10 s. */
     private static final int WATCHES_PER_WARNING = 20;
 
-    /** A node that has not heard from the leader for this long closes the connections to it. */
-    private static final long SILENCE_MILLIS = 2_000;
-
     private static final String EVENTS = "events ";
     private static final int EVENTS_SECONDS = 5;
     private static final long CLOSE_SECONDS = 5;
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
+
+    /** A node that has not heard from the leader for this long closes the connections to it. */
+    private final long silenceMillis = ElectionTimeout.steadyMillis() + WATCH_MILLIS;
 
     private final Roles roles;
     private final Duration keptLease;
@@ -266,7 +266,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
                 Version.number(),
                 Version.commit().orElse(""));
         return new NodeReport(
-                membership.card(), entries.silentMillis() > SILENCE_MILLIS ? "" : entries.leader(), vitals);
+                membership.card(), entries.silentMillis() > silenceMillis ? "" : entries.leader(), vitals);
     }
 
     /** Connects to a front of the leader through its port for nodes. */
@@ -321,7 +321,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
                 && !entries.members().isEmpty()) {
             membership.explainMissingLeader();
         }
-        if (leader.isEmpty() || entries.silentMillis() > SILENCE_MILLIS) {
+        if (leader.isEmpty() || entries.silentMillis() > silenceMillis) {
             // Keeps the explanation for clients up to date.
             survey.refresh();
             if (!followed.isEmpty()) {

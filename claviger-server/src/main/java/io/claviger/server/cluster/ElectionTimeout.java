@@ -28,6 +28,7 @@ final class ElectionTimeout {
     private static final int VOTES_PER_DELAY = 10;
     private static final int MAX_DELAY_MILLIS = 20_000;
 
+    private final int steadyMillis = steadyMillis();
     private final LongSupplier clock;
     private String leader = "";
     private long heardNanos;
@@ -38,6 +39,14 @@ final class ElectionTimeout {
     ElectionTimeout(LongSupplier clock) {
         this.clock = clock;
         this.lostNanos = clock.getAsLong();
+    }
+
+    /**
+     * Returns how long a leader may be silent. The other limits on silence between nodes follow from it. Tests set a greater
+     * number if a pause of their machine must not change the leader.
+     */
+    static int steadyMillis() {
+        return Integer.getInteger("claviger.cluster.election-millis", STEADY_MILLIS);
     }
 
     /** Notes a call from a leader, or that this node leads. */
@@ -71,7 +80,7 @@ final class ElectionTimeout {
     }
 
     private boolean hasLeader() {
-        if (clock.getAsLong() - heardNanos > TimeUnit.MILLISECONDS.toNanos(STEADY_MILLIS)) {
+        if (clock.getAsLong() - heardNanos > TimeUnit.MILLISECONDS.toNanos(steadyMillis)) {
             lose();
         }
         return !leader.isEmpty();
@@ -80,7 +89,7 @@ final class ElectionTimeout {
     /** Returns the timeout that JRaft should have now. */
     synchronized int millis() {
         if (hasLeader()) {
-            return STEADY_MILLIS;
+            return steadyMillis;
         }
         return hasVoted ? VOTING_MILLIS : LOST_MILLIS;
     }

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // See NodeChannels.
 final class MemberLink {
     /** A connection without an answer for this long is replaced. The machine at the other end may have vanished. */
-    private static final long SILENCE_NANOS = 3_000_000_000L;
+    private final long silenceNanos = TimeUnit.MILLISECONDS.toNanos(2L * ElectionTimeout.steadyMillis());
 
     private final NodeChannels channels;
     private final ServerAddress address;
@@ -89,7 +90,7 @@ final class MemberLink {
 
     /** Fails the calls that have waited for too long, and closes a silent connection. */
     void expire(long nowNanos) {
-        if (channel != null && !open.isEmpty() && nowNanos - heardNanos > SILENCE_NANOS) {
+        if (channel != null && !open.isEmpty() && nowNanos - heardNanos > silenceNanos) {
             channel.close();
         }
         List<Call> late = new ArrayList<>();

@@ -107,7 +107,6 @@ class RelayedIdentitiesE2eTest {
         }
     }
 
-    /** Returns a port below those that the system gives to others in the meantime. */
     /** Repeats a request until it gets an answer. A node closes its connections when the leader changes. */
     private static void await(RestClient client, String path, int status, String text) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);

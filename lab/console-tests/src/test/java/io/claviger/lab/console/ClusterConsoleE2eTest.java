@@ -33,7 +33,6 @@ class ClusterConsoleE2eTest extends BrowserTest {
         }
     }
 
-    /** Returns a port below those that the system gives to others in the meantime. */
     private ClavigerServer node(String name) throws Exception {
         ClavigerServer node = start(ServerConfig.builder()
                 .dataDirectory(folder.resolve(name))
