@@ -16,7 +16,7 @@
 
   <properties>
     <module.name>io.claviger.client</module.name>
-    <test.jvms>3</test.jvms>
+    <test.jvms>2</test.jvms>
   </properties>
 
   <dependencies>

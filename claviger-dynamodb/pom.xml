@@ -16,7 +16,6 @@
 
   <properties>
     <module.name>io.claviger.dynamodb</module.name>
-    <test.jvms>2</test.jvms>
   </properties>
 
   <dependencies>

@@ -415,6 +415,7 @@ class AdminCommandsTest {
     }
 
     @Test
+    @Tag("full") // runs a benchmark
     void topOnce_andBench() throws Exception {
         try (Lease lease = client.lock("held").acquire()) {
             assertThat(lease.isValid()).isTrue();

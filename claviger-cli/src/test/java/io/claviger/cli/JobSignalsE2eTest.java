@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends signals to the processes of {@code claviger run} and {@code tcpnetlock_do}, as the launcher starts them. */
+@Tag("full") // starts programs in each test
 class JobSignalsE2eTest {
     /** Prints the name of each signal that it gets, and ends with its input. */
     private static final String REPORTER = "$| = 1; $SIG{$_} = sub { print qq(got $_[0]\\n) } for @ARGV;"
@@ -174,7 +175,6 @@ class JobSignalsE2eTest {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @CsvSource({"run, 130", "tcpnetlock_do, 124"})
     void signalBetweenTheGrantAndTheStart_endsTheToolSilently(String name, int status) throws Exception {
         try (ToolProcess tool = start(List.of(), server.wrapper(name, "n"), "sleep", "300")) {
@@ -274,7 +274,6 @@ class JobSignalsE2eTest {
     }
 
     @Test
-    @Tag("full")
     void stoppedJvm_theWatchdogKillsTheJobWhenTheLockEnds() throws Exception {
         List<String> wrapper = server.wrapper("run", "n", "--session-ttl=8s", "--grace=2s");
         try (ToolProcess run = startStubborn(List.of(), wrapper, true)) {
@@ -289,7 +288,6 @@ class JobSignalsE2eTest {
     }
 
     @Test
-    @Tag("full")
     void ctrlZ_stopsTheJob_whichKeepsItsLock_andCtrlCArrivesOnce() throws Exception {
         List<String> words = server.wrapper("run", "n", "--session-ttl=8s", "--grace=0");
         words.addAll(List.of(reporter(List.of("INT", "QUIT"))));

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares what a job observes under {@code flock} with what it observes under our tools. */
+@Tag("full") // starts programs in each test
 class JobStateE2eTest {
     /** Writes the state of its process into the file $0. The subshell leaves that state as it is. */
     private static final String OBSERVER = """
@@ -109,7 +110,6 @@ class JobStateE2eTest {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @MethodSource("otherToolsAndJavas")
     void jobCannotTellOtherToolsAndJavasFromFlock(String caller, String tool, String java) throws Exception {
         String home = java.equals("25") ? System.getenv("JAVA25_HOME") : System.getProperty("java.home");

@@ -17,10 +17,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code claviger kv} as separate processes, with real streams. */
+@Tag("full") // starts programs in each test
 class KvE2eTest {
     private static final int LIMIT_SECONDS = 120;
     private static final Path FULL = Path.of("/dev/full");

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests the distribution as users start it. These tests run after the package phase, which creates the distribution.
  */
+@Tag("full") // starts programs in each test
 class LauncherE2eTest {
     private static final Path HOME = Path.of(System.getProperty("claviger.distribution"));
 
@@ -85,7 +86,6 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full")
     void worksAfterACopy_withSpacesInThePath_andThroughLinks() throws Exception {
         Path copy = copy("a copy");
         // Without this file, the launcher does not create a new archive during the test.
@@ -108,7 +108,6 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full") // starts a dozen programs
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void theFirstStartAfterAMove_makesTheArchiveAnew() throws Exception {
         Path home = copy("moved here");
@@ -250,7 +249,6 @@ class LauncherE2eTest {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @ValueSource(strings = {"", "C", "POSIX"})
     void withoutPerl_commandKeepsItsArgumentsAndItsLocale(String locale) throws Exception {
         try (Program server = run(
@@ -287,7 +285,6 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full")
     void withoutPerl_closedStandardStreamsAreEmptyForTheCommand_andNoFileOfJava() throws Exception {
         Path log = folder.resolve("log");
         String look = "for fd in 0 1 2; do readlink /proc/self/fd/$fd >> '" + log + "'; done";
@@ -366,7 +363,6 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full")
     void lockLoadsNeitherPicocliNorNettyNorLogging_andIsInTheArchive() throws Exception {
         Program.Result result = run(HOME, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "ldlm-lock", "list")
                 .await();
@@ -381,7 +377,6 @@ class LauncherE2eTest {
     }
 
     @ParameterizedTest
-    @Tag("full")
     @ValueSource(strings = {"INT", "QUIT", "TERM", "HUP"})
     void ldlmServer_endsInOrderOnSignals(String signal) throws Exception {
         Path socket = folder.resolve("s");
@@ -398,7 +393,6 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full")
     void ldlmServer_endsWithItsLauncher_alsoIfThatIsKilled() throws Exception {
         Path socket = folder.resolve("s");
         try (Program server = ldlmServer(socket)) {
@@ -408,7 +402,6 @@ class LauncherE2eTest {
     }
 
     @Test
-    @Tag("full")
     void ldlmServer_passesOnArgumentsAndStatuses() throws Exception {
         Program.Result wrong =
                 run(HOME, Map.of(), "ldlm-server", "--no such flag").await();

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests {@code claviger run} and {@code hold} as processes: signals, the terminal, the environment, and a suspended
  * process.
  */
+@Tag("full") // starts programs in each test
 class RunProcessE2eTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit

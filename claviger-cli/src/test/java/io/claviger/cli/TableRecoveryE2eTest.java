@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the settings of {@code claviger table create} against refusals of DynamoDB that the emulator does not have. */
+@Tag("full") // waits for tables of the emulator
 class TableRecoveryE2eTest {
     private static final String TABLE = """
             {"Table": {"TableName": "locks", "TableStatus": "ACTIVE", "TableArn": "arn:aws:dynamodb:eu-west-1:1:table/locks",

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.condition.OS;
 /** Tests a host whose old address swallows packets. */
 @Timeout(60)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "skipped: the test needs several loopback addresses")
+@Tag("full") // waits for connect timeouts
 class DialerE2eTest {
     private static final int MOST_WAITING = 20;
     private static final InetAddress SILENT = loopback(2);

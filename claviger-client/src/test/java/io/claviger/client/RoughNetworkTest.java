@@ -21,10 +21,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs many threads over connections that are cut at any byte, refused or silent. Then checks the history of their grants. */
 @SuppressWarnings("MemberName")
+@Tag("full") // plays its faults in real time
 class RoughNetworkTest {
     private static final int CLIENTS = 3;
     private static final int THREADS_PER_CLIENT = 3;

@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * must be the same as without the fault.
  */
 @SuppressWarnings("MemberName")
+@Tag("full") // tries each fault on the emulator
 class WireFaultsE2eTest {
     /** Long enough that an attempt gets the longest time limit: 1 s. A shorter lease would shorten it. */
     private static final Duration LEASE = Duration.ofSeconds(12);
@@ -102,7 +103,6 @@ class WireFaultsE2eTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full") // waits for time limits
     void S1_S3_S8_attemptsThatTimeOutAreNeitherRivalsNorLosses(DynamoLayout layout) {
         List<Case> cases = SLOW.stream().map(fault -> new Case(layout, fault)).toList();
         try (SideBySide<Case> slow = new SideBySide<>(cases.size(), cases, each -> new Life(each).run())) {

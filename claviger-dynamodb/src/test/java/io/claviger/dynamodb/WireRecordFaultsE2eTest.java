@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Records over a real wire with the real SDK. The first attempt of each request meets a fault: K2, K3, K4. */
 @SuppressWarnings("MemberName")
+@Tag("full") // tries each fault on the emulator
 class WireRecordFaultsE2eTest {
     /** The lease is long, since no test here waits for its end. */
     private static final Duration LEASE = Duration.ofSeconds(60);
@@ -57,7 +58,6 @@ class WireRecordFaultsE2eTest {
     }
 
     @Test
-    @Tag("full") // waits for time limits
     void K2_K3_K4_attemptsThatTimeOutAreNeitherOthersWritesNorTwoOfOurs() {
         List<DynamoFault> faults = List.copyOf(WireFaultsE2eTest.SLOW);
         try (SideBySide<DynamoFault> slow = new SideBySide<>(faults.size(), faults, fault -> new Writes(fault).run())) {

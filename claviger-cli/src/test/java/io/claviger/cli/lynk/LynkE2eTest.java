@@ -13,9 +13,11 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests each sub-command of {@code lynk} on an emulated DynamoDB. */
+@Tag("full") // starts programs in each test
 class LynkE2eTest {
     private static final AtomicInteger TABLES = new AtomicInteger();
 

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("full") // starts programs in each test
 class TnlDoE2eTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -232,7 +233,6 @@ class TnlDoE2eTest {
     }
 
     @Test
-    @Tag("full")
     void serverThatNeverAnswersIs125() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
             InJvm result = run(server, "true");

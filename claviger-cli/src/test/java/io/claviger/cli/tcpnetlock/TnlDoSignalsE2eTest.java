@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("full") // starts programs in each test
 class TnlDoSignalsE2eTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -87,7 +88,6 @@ class TnlDoSignalsE2eTest {
     }
 
     @Test
-    @Tag("full")
     void commandMayCleanUpForLongerThanTheGrace_andGetsFurtherSignals() throws Exception {
         Path log = file("log");
         String command = "trap 'echo hup >>" + log + "' HUP; trap 'echo term >>" + log + "; sleep 8; echo end >>" + log
@@ -107,7 +107,6 @@ class TnlDoSignalsE2eTest {
     }
 
     @Test
-    @Tag("full")
     void leftoverThatIgnoresTermIsKilledAfterTheGrace_withAWarning() throws Exception {
         Path pids = file("pids");
         String stubborn = "(trap '' TERM; sh -c 'echo $$ >" + pids + "; while :; do sleep 0.1; done') & ";

@@ -142,6 +142,7 @@ class LdlmSessionsE2eTest {
     /** Clients disconnect while their requests are pending. The server must continue, and no lock may stay held. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
+    @Tag("full") // opens many connections
     void S5_noLockIsLeakedByDisconnectsWithRequestsInFlight(int eventLoops) throws Exception {
         long seed = Long.getLong("claviger.seed", System.nanoTime());
         System.out.println("replay with -Dclaviger.seed=" + seed);

@@ -13,11 +13,13 @@ import java.net.http.HttpResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests whose outcome the engine reports late or never. */
+@Tag("full") // waits for the engine's time limit
 class RestOutcomeE2eTest {
     /** Applies all commands, but holds back the replies for the lock {@code mute} until the test allows them. */
     private static final class MuteEngine extends ForwardingSequencer {

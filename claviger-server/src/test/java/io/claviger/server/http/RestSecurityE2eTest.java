@@ -8,6 +8,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -112,6 +113,7 @@ class RestSecurityE2eTest {
     }
 
     @Test
+    @Tag("full") // waits for the delay of wrong passwords
     void attemptsThatAreTooManyAreNotLookedAt() {
         try (RestServer server = guarded()) {
             String wrong =

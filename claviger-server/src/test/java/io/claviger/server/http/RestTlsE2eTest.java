@@ -21,6 +21,7 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,6 +100,7 @@ class RestTlsE2eTest {
     }
 
     @Test
+    @Tag("full") // waits for the reload
     void replacedFilesServeNewConnections() throws Exception {
         RestServer to = start(Security.builder());
         assertThat(servedName(to)).isEqualTo("CN=first");

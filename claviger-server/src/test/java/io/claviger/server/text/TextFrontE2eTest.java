@@ -30,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -93,6 +94,7 @@ class TextFrontE2eTest {
     }
 
     @Test
+    @Tag("full") // waits for the time limit
     void L5_aWithdrawalThatDoesNotApplyIsNoHang() {
         try (Wire holder = connect();
                 Wire session = connect();

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests leases, wait times, slow readers, and many clients. {@link WaitingLinesTest} has the exact end of a wait. */
@@ -111,6 +112,7 @@ class TextLimitsE2eTest {
     }
 
     @Test
+    @Tag("full") // waits for the time limit
     void aClientThatDoesNotReadIsDroppedAndLosesItsLock() throws IOException {
         try (SocketChannel slow = SocketChannel.open(server.address())) {
             slow.write(ByteBuffer.wrap("lock,name:slow\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII)));

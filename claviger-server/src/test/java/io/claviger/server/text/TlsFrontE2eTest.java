@@ -18,6 +18,7 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -224,6 +225,7 @@ class TlsFrontE2eTest {
     }
 
     @Test
+    @Tag("full") // waits for the reload
     void newCertificatesServeNewConnections_andOldConnectionsLive() throws Exception {
         try (SSLSocket holder = connect(server, null)) {
             assertThat(servedName(holder)).isEqualTo("CN=first");
