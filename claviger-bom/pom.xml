@@ -206,11 +206,17 @@
                 <include>io/claviger/tls/BadSecurityFileException.java</include>
               </sourceFileIncludes>
               <sourceFileExcludes>
+                <exclude>io/claviger/once/JobHistory.java</exclude>
+                <exclude>io/claviger/once/JobMetric.java</exclude>
+                <exclude>io/claviger/once/JobSurvey.java</exclude>
+                <exclude>io/claviger/once/RunRecord.java</exclude>
+                <exclude>io/claviger/once/Timetable.java</exclude>
                 <exclude>io/claviger/spi/AddressOptions.java</exclude>
                 <exclude>io/claviger/spi/Callbacks.java</exclude>
                 <exclude>io/claviger/spi/CallerDriven.java</exclude>
                 <exclude>io/claviger/spi/GrantFuture.java</exclude>
                 <exclude>io/claviger/spi/HandOffText.java</exclude>
+                <exclude>io/claviger/spi/LimitedLease.java</exclude>
                 <exclude>io/claviger/spi/LockedRun.java</exclude>
                 <exclude>io/claviger/spi/LossListeners.java</exclude>
                 <exclude>io/claviger/spi/Refusals.java</exclude>

@@ -11,6 +11,7 @@ import io.claviger.kv.Value;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
+import io.claviger.spi.LimitedLease;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WriteGuard;
 import java.util.Iterator;
@@ -173,7 +174,10 @@ final class BackendKeyValues implements KeyValueStore {
     @Override
     public KeyValueStore ifHolding(Lease lease) {
         return new BackendKeyValues(
-                backend, executor, Optional.of(new WriteGuard.OfLease(ReportingLease.unwrap(PoolLease.unwrap(lease)))));
+                backend,
+                executor,
+                Optional.of(
+                        new WriteGuard.OfLease(ReportingLease.unwrap(LimitedLease.unwrap(PoolLease.unwrap(lease))))));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.claviger;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.GrantFuture;
+import io.claviger.spi.LimitedLease;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -52,6 +53,13 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
     @Override
     CompletableFuture<Optional<Lease>> request(Optional<Duration> wait) {
         return backend.acquire(new AcquireRequest(name(), permits, capacity, options, wait));
+    }
+
+    @Override
+    Lease forCaller(Lease granted) {
+        return options.atMost().isPresent()
+                ? LimitedLease.of(backend, granted, options.atMost().get())
+                : granted;
     }
 
     /**

@@ -3,10 +3,12 @@ package io.claviger;
 import io.claviger.election.LeaderElection;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.once.CalendarPeriod;
+import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockedRun;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -131,6 +133,19 @@ public interface LockClient extends AutoCloseable {
     /** Like {@link #once}, for a job that succeeds once in each period. Its records expire. */
     default Once oncePer(String name, CalendarPeriod period) {
         return Once.per(this, name, period);
+    }
+
+    /**
+     * Like {@link #once}, for a job that succeeds once for each time of the caller's scheduler (SPEC O7). Its records
+     * expire. It has the keys of {@code claviger run --once-per SCHEDULE}.
+     *
+     * @param scheduled the time for which the run was planned, not the current time. It must be the same on all hosts
+     * @param next the time of the following run. A call waits until then, and the job is overdue soon afterwards
+     * @throws IllegalArgumentException also if the times are not allowed; see {@link Occurrence#at}
+     */
+    default Once onceAt(String name, Instant scheduled, Instant next) {
+        Occurrence occurrence = Occurrence.at(scheduled, next);
+        return Once.recurring(this, name, clock -> occurrence);
     }
 
     /**

@@ -15,9 +15,16 @@ import java.util.Optional;
  *     ends earlier, by a release, a loss or the end of its client, the permits stay taken for the rest of this time.
  *     Use it for a job that several hosts start but that must run once. Choose a time longer than the difference
  *     between the clocks of the hosts, and shorter than the time between two runs
+ * @param atMost the time limit of the work, from the grant; empty for none. The holder then sees a loss with the reason
+ *     {@link LossReason#EXPIRED}; see {@link LeaseLostException#isTimeLimit}. But the lock stays taken until the holder
+ *     releases it, because the work may still run (SPEC O10). A hand-off ends the limit
  */
 public record LockOptions(
-        Optional<Duration> lease, Renewal renewal, Optional<String> actor, Optional<Duration> atLeast) {
+        Optional<Duration> lease,
+        Renewal renewal,
+        Optional<String> actor,
+        Optional<Duration> atLeast,
+        Optional<Duration> atMost) {
 
     /** The shortest lease: 10 ms. A shorter lease could not be renewed reliably. */
     public static final Duration MIN_LEASE = Duration.ofMillis(10);
@@ -41,8 +48,8 @@ public record LockOptions(
      * Creates the options.
      *
      * @throws IllegalArgumentException if the lease is shorter than {@link #MIN_LEASE} or longer than
-     *     {@link #MAX_LEASE}, if the minimum hold time is not positive or longer than {@link #MAX_LEASE}, or if the actor is
-     *     empty, too long or not well-formed Unicode
+     *     {@link #MAX_LEASE}, if the minimum hold time or the time limit is not positive or longer than
+     *     {@link #MAX_LEASE}, or if the actor is empty, too long or not well-formed Unicode
      */
     public LockOptions {
         if (lease.isPresent()
@@ -56,13 +63,17 @@ public record LockOptions(
                     + " characters of well-formed Unicode, but this one has "
                     + actor.get().length());
         }
-        if (atLeast.isPresent()
-                && (atLeast.get().isNegative()
-                        || atLeast.get().isZero()
-                        || atLeast.get().compareTo(MAX_LEASE) > 0)) {
-            throw new IllegalArgumentException(
-                    "a minimum hold time is positive and at most " + MAX_LEASE + ", but this is " + atLeast.get());
-        }
+        atLeast.ifPresent(time -> checkPositive("a minimum hold time", time));
+        atMost.ifPresent(time -> checkPositive("the time limit 'atMost'", time));
+    }
+
+    /**
+     * Creates options without a time limit.
+     *
+     * @throws IllegalArgumentException if the lease, the actor or the minimum hold time is not allowed
+     */
+    public LockOptions(Optional<Duration> lease, Renewal renewal, Optional<String> actor, Optional<Duration> atLeast) {
+        this(lease, renewal, actor, atLeast, Optional.empty());
     }
 
     /**
@@ -98,13 +109,30 @@ public record LockOptions(
         return DEFAULT.withAtLeast(atLeast);
     }
 
+    /** Returns options with a time limit for the work. */
+    public static LockOptions atMost(Duration atMost) {
+        return DEFAULT.withAtMost(atMost);
+    }
+
     /** Returns these options with an actor. */
     public LockOptions withActor(String name) {
-        return new LockOptions(lease, renewal, Optional.of(name), atLeast);
+        return new LockOptions(lease, renewal, Optional.of(name), atLeast, atMost);
     }
 
     /** Returns these options with a minimum hold time. */
     public LockOptions withAtLeast(Duration minimum) {
-        return new LockOptions(lease, renewal, actor, Optional.of(minimum));
+        return new LockOptions(lease, renewal, actor, Optional.of(minimum), atMost);
+    }
+
+    /** Returns these options with a time limit for the work. */
+    public LockOptions withAtMost(Duration limit) {
+        return new LockOptions(lease, renewal, actor, atLeast, Optional.of(limit));
+    }
+
+    private static void checkPositive(String subject, Duration time) {
+        if (time.isNegative() || time.isZero() || time.compareTo(MAX_LEASE) > 0) {
+            throw new IllegalArgumentException(
+                    subject + " is positive and at most " + MAX_LEASE + ", but this is " + time);
+        }
     }
 }

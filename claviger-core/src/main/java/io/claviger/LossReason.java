@@ -2,7 +2,10 @@ package io.claviger;
 
 /** The reason why a holder lost a lock that it did not release. */
 public enum LossReason {
-    /** The lease was not renewed in time: it has expired or is about to expire. */
+    /**
+     * The lease was not renewed in time: it has expired or is about to expire. Or the time limit of
+     * {@link LockOptions#atMost()} has passed.
+     */
     EXPIRED,
     /** An administrator revoked the grant. */
     REVOKED,

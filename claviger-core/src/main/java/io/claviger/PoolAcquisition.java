@@ -186,7 +186,8 @@ final class PoolAcquisition {
     private DistributedLock lockOf(String item) {
         return client.lock(
                 DerivedNames.itemLock(pool, item),
-                new LockOptions(options.lease(), options.renewal(), Optional.empty(), options.atLeast()));
+                new LockOptions(
+                        options.lease(), options.renewal(), Optional.empty(), options.atLeast(), options.atMost()));
     }
 
     private Optional<Duration> left() {

@@ -30,6 +30,11 @@ abstract class RequestedLock implements DistributedLock {
      */
     abstract CompletableFuture<Optional<Lease>> request(Optional<Duration> wait);
 
+    /** Returns the lease that the caller gets for a grant. */
+    Lease forCaller(Lease granted) {
+        return granted;
+    }
+
     @Override
     public String name() {
         return name;
@@ -42,7 +47,9 @@ abstract class RequestedLock implements DistributedLock {
 
     /** Waits like {@link #acquire()}, and keeps waiting if the thread is interrupted. */
     Lease acquireUninterruptibly() {
-        return Callbacks.join(request(Optional.empty())).orElseThrow(RequestedLock::emptyWithoutLimit);
+        return Callbacks.join(request(Optional.empty()))
+                .map(this::forCaller)
+                .orElseThrow(RequestedLock::emptyWithoutLimit);
     }
 
     @Override
@@ -53,7 +60,7 @@ abstract class RequestedLock implements DistributedLock {
     @Override
     public Optional<Lease> tryAcquire() {
         // The response does not depend on other clients, so an interrupt does not end this call.
-        return Callbacks.join(request(Optional.of(Duration.ZERO)));
+        return Callbacks.join(request(Optional.of(Duration.ZERO))).map(this::forCaller);
     }
 
     @Override
@@ -89,10 +96,13 @@ abstract class RequestedLock implements DistributedLock {
     private <T> CompletableFuture<T> handedOver(
             CompletableFuture<Optional<Lease>> source, Function<Optional<Lease>, T> view) {
         GrantFuture<T> target = GrantFuture.withdrawnBy(() -> withdraw(source));
-        Callbacks.whenDone(executor, source, (lease, failure) -> {
+        Callbacks.whenDone(executor, source, (granted, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(failure);
-            } else if (!target.deliver(view.apply(lease))) {
+                return;
+            }
+            Optional<Lease> lease = granted.map(this::forCaller);
+            if (!target.deliver(view.apply(lease))) {
                 // The caller gave up while the grant was on its way (S9).
                 lease.ifPresent(Lease::closeUnused);
             }
@@ -107,9 +117,9 @@ abstract class RequestedLock implements DistributedLock {
         }
     }
 
-    private static Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
+    private Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
         try {
-            return Callbacks.get(asked);
+            return Callbacks.get(asked).map(this::forCaller);
         } catch (InterruptedException interrupted) {
             withdraw(asked);
             throw interrupted;

@@ -33,6 +33,14 @@ public final class DerivedNames {
         return ONCE_PREFIX + name + "/" + escaped(key);
     }
 
+    /**
+     * Returns the key of a job's summary. Its last part is a space: no run can have that key, it precedes the keys of
+     * periods, and servers of every version apply the job's permissions to it.
+     */
+    public static String onceSummary(String name) {
+        return onceRecord(name, " ");
+    }
+
     /** Returns the name and the key of the job that a record belongs to; empty for any other record. */
     public static Optional<Parts> ofOnceRecord(String recordKey) {
         return recordKey.startsWith(ONCE_PREFIX)

@@ -7,6 +7,7 @@ import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.LimitedLease;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -38,7 +39,9 @@ public final class Attempt implements Once.Turn {
     private final KeyValueStore guarded;
     private final PutOptions retention;
     private final JobRun run;
-    private final Optional<JobRun> previous;
+    private final RunRecord record;
+    private final Optional<Value> previous;
+    private final SummaryWriter summary;
     private final long startNanos;
     private final AtomicReference<CompletableFuture<Void>> end = new AtomicReference<>();
 
@@ -47,13 +50,16 @@ public final class Attempt implements Once.Turn {
             Lease lease,
             KeyValueStore guarded,
             PutOptions retention,
-            JobRun run,
-            Optional<JobRun> previous) {
+            RunRecord record,
+            Optional<Value> previous,
+            SummaryWriter summary) {
         this.backend = backend;
         this.lease = lease;
         this.guarded = guarded;
         this.retention = retention;
-        this.run = run;
+        this.run = record.run();
+        this.record = record;
+        this.summary = summary;
         this.previous = previous;
         this.startNanos = backend.time().nanoTime();
     }
@@ -104,9 +110,10 @@ public final class Attempt implements Once.Turn {
 
     /** Records that the job has not started at all, so that this attempt does not count (SPEC O3). */
     public CompletableFuture<Void> notStarted() {
-        return endOnce(() -> previous.isPresent()
-                ? write(previous.get())
-                : guarded.deleteAsync(run.recordKey()).thenAccept(deleted -> {}));
+        return endOnce(() -> (previous.isPresent()
+                        ? write(previous.get())
+                        : guarded.deleteAsync(run.recordKey()).thenAccept(deleted -> {}))
+                .thenCompose(undone -> summary.restore()));
     }
 
     @Override
@@ -116,10 +123,14 @@ public final class Attempt implements Once.Turn {
 
     private CompletableFuture<Void> ended(JobRun.State state, OptionalInt status, Optional<Value> result) {
         long now = backend.time().nanoTime();
-        JobRun ended = run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result);
+        RunRecord ended =
+                record.endedAs(run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result));
+        Value value = Value.text(ended.encoded());
         // A failure needs no second try: the next caller treats a missing report in the same way.
-        return endOnce(() ->
-                state == JobRun.State.SUCCEEDED ? writeUntil(ended, now + RECORDING_TIME.toNanos()) : write(ended));
+        return endOnce(() -> (state == JobRun.State.SUCCEEDED
+                        ? writeUntil(value, now + RECORDING_TIME.toNanos())
+                        : write(value))
+                .thenCompose(written -> summary.end(ended)));
     }
 
     private CompletableFuture<Void> endOnce(Supplier<CompletableFuture<Void>> writing) {
@@ -138,11 +149,13 @@ public final class Attempt implements Once.Turn {
         return mine.copy();
     }
 
-    private CompletableFuture<Void> writeUntil(JobRun ended, long deadlineNanos) {
+    private CompletableFuture<Void> writeUntil(Value ended, long deadlineNanos) {
         return write(ended).exceptionallyCompose(failure -> {
             Throwable cause = Callbacks.cause(failure);
             boolean mayPass = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
-            if (!mayPass || !lease.isValid() || backend.time().nanoTime() - deadlineNanos >= 0) {
+            if (!mayPass
+                    || !LimitedLease.unwrap(lease).isValid()
+                    || backend.time().nanoTime() - deadlineNanos >= 0) {
                 return CompletableFuture.failedFuture(cause);
             }
             CompletableFuture<Void> paused = new CompletableFuture<>();
@@ -154,7 +167,7 @@ public final class Attempt implements Once.Turn {
         });
     }
 
-    private CompletableFuture<Void> write(JobRun state) {
-        return guarded.putAsync(state.recordKey(), state.toValue(), retention).thenAccept(written -> {});
+    private CompletableFuture<Void> write(Value state) {
+        return guarded.putAsync(run.recordKey(), state, retention).thenAccept(written -> {});
     }
 }

@@ -1,11 +1,19 @@
 package io.claviger.once;
 
+import java.time.DateTimeException;
+import java.time.DayOfWeek;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
 import java.util.Locale;
+import java.util.Optional;
 
 /** A period of the calendar in which a job succeeds once. Its keys do not depend on the locale (SPEC O5). */
 public enum CalendarPeriod {
@@ -60,6 +68,44 @@ public enum CalendarPeriod {
     public Duration retention() {
         Duration two = longest.multipliedBy(2);
         return two.compareTo(MIN_RETENTION) > 0 ? two : MIN_RETENTION;
+    }
+
+    String word() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the start of the period that contains a time, or of one that follows it. */
+    Instant start(ZonedDateTime time, int later) {
+        LocalDate day = time.toLocalDate();
+        ZoneId zone = time.getZone();
+        return switch (this) {
+            case HOUR -> time.toInstant().truncatedTo(ChronoUnit.HOURS).plus(Duration.ofHours(later));
+            case DAY -> day.plusDays(later).atStartOfDay(zone).toInstant();
+            case WEEK ->
+                day.with(DayOfWeek.MONDAY).plusWeeks(later).atStartOfDay(zone).toInstant();
+            case MONTH ->
+                day.withDayOfMonth(1).plusMonths(later).atStartOfDay(zone).toInstant();
+        };
+    }
+
+    /** Returns the local start of the period with a key; empty if it is no key of this kind. */
+    Optional<LocalDateTime> startOf(String key) {
+        try {
+            return Optional.ofNullable(
+                    switch (this) {
+                        case HOUR -> key.length() == 14 ? LocalDateTime.parse(key.replace("Z", ":00")) : null;
+                        case DAY -> key.length() == 10 ? LocalDate.parse(key).atStartOfDay() : null;
+                        case WEEK ->
+                            key.length() == 8
+                                    ? LocalDate.parse(key + "-1", DateTimeFormatter.ISO_WEEK_DATE)
+                                            .atStartOfDay()
+                                    : null;
+                        case MONTH ->
+                            key.length() == 7 ? LocalDate.parse(key + "-01").atStartOfDay() : null;
+                    });
+        } catch (DateTimeException other) {
+            return Optional.empty();
+        }
     }
 
     private static String formatted(String pattern, ZonedDateTime time) {

@@ -36,7 +36,7 @@ public record JobRun(
         Optional<Duration> duration,
         OptionalInt exitStatus,
         Optional<Value> result) {
-    private static final int FORMAT = 1;
+    static final int FORMAT = 1;
 
     /** The state of an attempt. */
     public enum State {
@@ -69,7 +69,7 @@ public record JobRun(
         }
     }
 
-    private static JobRun of(DerivedNames.Parts parts, FormFields fields) {
+    static JobRun of(DerivedNames.Parts parts, FormFields fields) {
         int attempts = Math.toIntExact(fields.number("attempts"));
         if (attempts < 1) {
             throw new IllegalArgumentException("a run has at least one attempt");
@@ -100,7 +100,7 @@ public record JobRun(
         return DerivedNames.onceRecord(name, key);
     }
 
-    Value toValue() {
+    FormFields fields() {
         FormFields fields = FormFields.ofFormat(FORMAT)
                 .add("state", state.word())
                 .add("attempts", attempts)
@@ -110,6 +110,6 @@ public record JobRun(
         duration.ifPresent(length -> fields.add("duration_ms", length.toMillis()));
         exitStatus.ifPresent(status -> fields.add("status", status));
         result.ifPresent(value -> fields.add("result", Base64.getUrlEncoder().encodeToString(value.asBytes())));
-        return Value.text(fields.encoded());
+        return fields;
     }
 }

@@ -6,22 +6,28 @@ import io.claviger.RejectedException;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
- * Lists and forgets the runs of run-once jobs. All methods block, and fail like the methods of
+ * Lists, checks and forgets the runs of run-once jobs. All methods block, and fail like the methods of
  * {@link io.claviger.kv.KeyValueStore}. Thread-safe.
  */
 public final class JobRuns {
     private static final Comparator<JobRun> OLDEST_FIRST =
             Comparator.comparing(JobRun::started).thenComparing(JobRun::key);
+
+    private static final ListOptions PAGES = ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT);
 
     private final LockClient client;
 
@@ -50,8 +56,7 @@ public final class JobRuns {
             throw new IllegalArgumentException("a limit is at least 1, but this is " + limit);
         }
         Map<String, Queue<JobRun>> jobs = new TreeMap<>();
-        ListOptions pages = ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT);
-        for (Entry record : client.keyValues().entries(DerivedNames.ONCE_PREFIX + prefix, pages)) {
+        for (Entry record : client.keyValues().entries(DerivedNames.ONCE_PREFIX + prefix, PAGES)) {
             JobRun.of(record).filter(run -> run.name().startsWith(prefix)).ifPresent(run -> {
                 Queue<JobRun> runs = jobs.computeIfAbsent(run.name(), name -> new PriorityQueue<>(OLDEST_FIRST));
                 runs.add(run);
@@ -67,6 +72,72 @@ public final class JobRuns {
                     .forEach(run -> checked(run).ifPresent(last::add));
         }
         return List.copyOf(last);
+    }
+
+    /**
+     * Returns the state of all periodic jobs except the {@linkplain Once#unwatched unwatched} ones, the troubled jobs
+     * first (SPEC O11). It reads the records of all runs.
+     *
+     * @param now the current time
+     */
+    public List<JobStatus> check(Instant now) {
+        List<JobStatus> jobs = new ArrayList<>();
+        JobSurvey survey = new JobSurvey(now, false, job -> jobs.add(status(job)));
+        client.keyValues().entries(DerivedNames.ONCE_PREFIX, PAGES).forEach(survey::add);
+        survey.finish();
+        return jobs.stream().sorted(JobStatus.TROUBLED_FIRST).toList();
+    }
+
+    /** Returns the state of one job, whether it is periodic or not; empty if it has no run. */
+    public Optional<JobStatus> check(String name, Instant now) {
+        JobHistory job = new JobHistory(name, now, true);
+        recordsOf(name).forEach(job::add);
+        return job.newest().map(run -> status(job));
+    }
+
+    private JobStatus status(JobHistory job) {
+        job.unfinished()
+                .filter(run -> !isRunning(run))
+                .ifPresent(run -> job.lostItsLock(client.keyValues().get(run.recordKey())));
+        return job.status();
+    }
+
+    private Stream<Entry> recordsOf(String name) {
+        // A listing hides what the caller may not see. This read is refused instead, and names the missing role.
+        client.keyValues().exists(DerivedNames.onceSummary(name));
+        return StreamSupport.stream(
+                        client.keyValues()
+                                .entries(DerivedNames.onceRecord(name, ""), PAGES)
+                                .spliterator(),
+                        false)
+                .filter(record -> DerivedNames.ownerOfRecord(record.key()).equals(Optional.of(name)));
+    }
+
+    /**
+     * Retires a job: deletes all its records, so that no check expects it any more (SPEC O13). Each of its keys can then
+     * run again.
+     *
+     * @return whether there was a record
+     * @throws RejectedException if an attempt is running. Records were deleted only if it has started during this call
+     */
+    public boolean forgetAll(String name) {
+        Map<String, Long> versions = new LinkedHashMap<>();
+        recordsOf(name).forEach(record -> {
+            if (JobRun.of(record).filter(this::isRunning).isPresent()) {
+                throw new RejectedException(
+                        "'" + name + "' is running, so it was not forgotten. Try again when the attempt has ended");
+            }
+            versions.put(record.key(), record.version());
+        });
+        versions.forEach((key, version) -> {
+            if (!client.keyValues().atomicDelete(key, version)
+                    && client.keyValues().exists(key)) {
+                throw new RejectedException(
+                        "'" + name
+                                + "' has just run, so it was forgotten only in part. Stop its schedule on all hosts, and try again");
+            }
+        });
+        return !versions.isEmpty();
     }
 
     /**

@@ -8,21 +8,18 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.engine.Limits;
-import io.claviger.internal.ClientLabel;
 import io.claviger.internal.DerivedNames;
-import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
-import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.kv.ValueCodec;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.time.Clock;
-import java.time.ZoneId;
+import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -99,45 +96,42 @@ public final class Once {
      */
     public record Done(JobRun run) implements Turn {}
 
+    /** The key of a run, and its occurrence if the job is periodic. */
+    private record Key(String text, Optional<Occurrence> occurrence) {}
+
     private final LockClient client;
     private final DistributedLock lock;
-    private final Function<Clock, String> key;
-    private final PutOptions retention;
-    private final int attempts;
-    private final Clock clock;
+    private final Function<Clock, Key> key;
+    private final Turns turns;
 
-    private Once(
-            LockClient client,
-            DistributedLock lock,
-            Function<Clock, String> key,
-            PutOptions retention,
-            int attempts,
-            Clock clock) {
+    private Once(LockClient client, DistributedLock lock, Function<Clock, Key> key, Turns turns) {
         this.client = client;
         this.lock = lock;
         this.key = key;
-        this.retention = retention;
-        this.attempts = attempts;
-        this.clock = clock;
+        this.turns = turns;
     }
 
     /** Does the work of {@link LockClient#once}. */
     public static Once of(LockClient client, String name, String key) {
-        return of(client, name, clock -> key, PutOptions.DEFAULT);
+        return create(client, name, clock -> new Key(key, Optional.empty()));
     }
 
     /** Does the work of {@link LockClient#oncePer}. */
     public static Once per(LockClient client, String name, CalendarPeriod period) {
-        return of(
-                client,
-                name,
-                clock -> period.keyAt(ZonedDateTime.now(clock)),
-                PutOptions.timeToLive(period.retention()));
+        return recurring(client, name, clock -> Occurrence.of(period, ZonedDateTime.now(clock)));
     }
 
-    private static Once of(LockClient client, String name, Function<Clock, String> key, PutOptions retention) {
-        Clock calendar = Clock.system(ZoneId.systemDefault());
-        Once once = new Once(client, client.lock(name), key, retention, DEFAULT_ATTEMPTS, calendar);
+    /**
+     * Returns a periodic job, for adapters of schedulers. It fails like {@link LockClient#once}.
+     *
+     * @param current returns the occurrence that a call belongs to, given {@linkplain #withClock the job's clock}
+     */
+    public static Once recurring(LockClient client, String name, Function<Clock, Occurrence> current) {
+        return create(client, name, current.andThen(occurrence -> new Key(occurrence.key(), Optional.of(occurrence))));
+    }
+
+    private static Once create(LockClient client, String name, Function<Clock, Key> key) {
+        Once once = new Once(client, client.lock(name), key, Turns.defaults());
         check(name, once.key());
         // Throws on a backend without records, before a lock is taken.
         client.keyValues();
@@ -175,23 +169,39 @@ public final class Once {
         if (limit < 1) {
             throw new IllegalArgumentException("a job has at least 1 attempt, but this is " + limit);
         }
-        return new Once(client, lock, key, retention, limit, clock);
+        return new Once(client, lock, key, new Turns(limit, turns.clock(), turns.watched(), turns.log()));
     }
 
     /** Returns this job with other options for its lock. */
     public Once withOptions(LockOptions options) {
-        return new Once(client, client.lock(name(), options), key, retention, attempts, clock);
+        return new Once(client, client.lock(name(), options), key, turns);
     }
 
     /** Returns this job with another clock and time zone for its periods. The default is the clock of the system. */
     public Once withClock(Clock calendar) {
-        return new Once(client, lock, key, retention, attempts, calendar);
+        return new Once(client, lock, key, new Turns(turns.attempts(), calendar, turns.watched(), turns.log()));
+    }
+
+    /**
+     * Returns this job with another receiver of its log messages. The default is the {@link System.Logger} with the name
+     * of this class. The receiver must neither block nor throw.
+     */
+    public Once withLog(BiConsumer<System.Logger.Level, String> log) {
+        return new Once(client, lock, key, new Turns(turns.attempts(), turns.clock(), turns.watched(), log));
+    }
+
+    /**
+     * Returns this job as one that need not run in every period, such as the daily report of one customer. Metrics and
+     * checks without names leave it out.
+     */
+    public Once unwatched() {
+        return new Once(client, lock, key, new Turns(turns.attempts(), turns.clock(), false, turns.log()));
     }
 
     /** Returns this job with the key that it has now, even if its period ends. */
     public Once withCurrentKey() {
-        String current = key();
-        return new Once(client, lock, later -> current, retention, attempts, clock);
+        Key current = key.apply(turns.clock());
+        return new Once(client, lock, later -> current, turns);
     }
 
     /** Returns the name of the job and of its lock. */
@@ -201,7 +211,14 @@ public final class Once {
 
     /** Returns the key. For a job of a period, that is the key of the current period. */
     public String key() {
-        return key.apply(clock);
+        return key.apply(turns.clock()).text();
+    }
+
+    /** Returns how long a call waits for the lock; empty for no limit. See {@link Occurrence#waitLimit}. */
+    public Optional<Duration> waitLimit() {
+        return key.apply(turns.clock())
+                .occurrence()
+                .flatMap(current -> current.waitLimit(turns.clock().instant()));
     }
 
     /** Returns the lock of the job, for {@link #begin}. */
@@ -218,7 +235,9 @@ public final class Once {
      * @return whether the task has run in this call
      * @throws AttemptsExhaustedException if the attempts are used up; the task did not run
      * @throws InterruptedException if the thread was interrupted while it waited for the lock; the task did not run
-     * @throws LeaseLostException if the lock was lost while the task ran; the attempt counts as failed
+     * @throws RejectedException if the lock is still taken at the next scheduled time; the task did not run
+     * @throws LeaseLostException if the lock was lost or its time limit passed while the task ran;
+     *     the attempt counts as failed
      * @throws io.claviger.ClavigerException if the lock or a record failed. If the task had succeeded, it may run again
      * @throws E the exception of the task
      */
@@ -271,17 +290,8 @@ public final class Once {
         if (!lease.name().equals(name()) || !lease.isExclusive()) {
             throw new IllegalArgumentException("a run-once job needs an exclusive lease on '" + name() + "'");
         }
-        String current = key();
-        KeyValueStore guarded = client.keyValues().ifHolding(lease);
-        return guarded.getAsync(DerivedNames.onceRecord(name(), current)).thenCompose(record -> {
-            Optional<JobRun> previous = record.map(Once::readable);
-            if (previous.filter(run -> run.state() == JobRun.State.SUCCEEDED).isPresent()) {
-                return CompletableFuture.completedFuture(new Done(previous.get()));
-            }
-            JobRun run = next(current, previous, lease);
-            return guarded.putAsync(run.recordKey(), run.toValue(), retention)
-                    .thenApply(written -> new Attempt(client.backend(), lease, guarded, retention, run, previous));
-        });
+        Key current = key.apply(turns.clock());
+        return turns.begin(client, lease, current.text(), current.occurrence());
     }
 
     @Override
@@ -293,43 +303,6 @@ public final class Once {
         return "'" + name + "' with the key '" + key + "'";
     }
 
-    private static JobRun readable(Entry record) {
-        return JobRun.of(record)
-                .orElseThrow(() -> new RejectedException("the record '" + record.key()
-                        + "' is damaged or comes from a newer version. Upgrade Claviger, or forget the run"));
-    }
-
-    private JobRun next(String current, Optional<JobRun> previous, Lease lease) {
-        int used = previous.map(JobRun::attempts).orElse(0);
-        if (previous.isPresent() && used >= attempts) {
-            JobRun last = previous.get().abandoned();
-            throw new AttemptsExhaustedException(
-                    describe(name(), current) + " has no attempt left: attempt " + used + " on " + last.host()
-                            + (last.state() == JobRun.State.FAILED ? " failed" : " lost its lock")
-                            + ". Allow more attempts, or forget the run",
-                    last);
-        }
-        return new JobRun(
-                name(),
-                current,
-                JobRun.State.RUNNING,
-                used + 1,
-                ClientLabel.host(),
-                tokenOf(lease),
-                clock.instant(),
-                Optional.empty(),
-                OptionalInt.empty(),
-                Optional.empty());
-    }
-
-    private static long tokenOf(Lease lease) {
-        try {
-            return lease.token().value();
-        } catch (UnsupportedOperationException tableWithoutTokens) {
-            return 0;
-        }
-    }
-
     /** The work of an attempt, including the report of its end. */
     private interface Work<R, E extends Exception> {
         R perform(Attempt attempt) throws E;
@@ -337,7 +310,12 @@ public final class Once {
 
     private <R, E extends Exception> R perform(Function<Done, R> ifDone, Work<R, E> work)
             throws InterruptedException, E {
-        Lease lease = lock.acquire();
+        Optional<Duration> limit = waitLimit();
+        Optional<Lease> granted = limit.isPresent() ? lock.acquire(limit.get()) : Optional.of(lock.acquire());
+        if (granted.isEmpty()) {
+            return ifDone.apply(doneWithoutLock());
+        }
+        Lease lease = granted.get();
         try {
             Turn turn = Callbacks.join(begin(lease));
             if (turn instanceof Attempt attempt) {
@@ -349,6 +327,17 @@ public final class Once {
         } finally {
             lease.closeUnused();
         }
+    }
+
+    private Done doneWithoutLock() {
+        return JobRuns.of(client)
+                .get(name(), key())
+                .filter(run -> run.state() == JobRun.State.SUCCEEDED)
+                .map(turns::done)
+                .orElseThrow(
+                        () -> new RejectedException(
+                                describe(name(), key())
+                                        + " was not started: its lock is still taken, and the next run is due. Check whether the job hangs"));
     }
 
     private static <E extends Exception> void runOrFail(Attempt attempt, Task<E> task) throws E {

@@ -171,7 +171,7 @@ abstract class ContractFixture {
     }
 
     /** Lets time pass and returns true. Returns false if the backend uses real time, which passes by itself. */
-    private boolean passes(int percent) {
+    final boolean passes(int percent) {
         try {
             pass(percent);
             return true;

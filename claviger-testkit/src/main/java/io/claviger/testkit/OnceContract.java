@@ -7,6 +7,7 @@ import io.claviger.AttemptsExhaustedException;
 import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.LockOptions;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.kv.Entry;
@@ -14,6 +15,7 @@ import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
+import io.claviger.once.JobStatus;
 import io.claviger.once.Once;
 import java.io.IOException;
 import java.time.Clock;
@@ -23,10 +25,11 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Tests for jobs that succeed once (O1 to O6). */
+/** Tests for jobs that succeed once (O1 to O13). */
 @SuppressWarnings("MemberName")
 abstract class OnceContract extends MinimumTimeContract {
     private static final String KEY = "v42";
@@ -188,7 +191,10 @@ abstract class OnceContract extends MinimumTimeContract {
         for (Entry record : store(b).entries(".claviger/once/" + name() + "/")) {
             left.add(record.timeLeft());
         }
-        assertThat(left).hasSize(2);
+        assertThat(left).hasSize(3);
+        assertThat(left.remove(0).orElseThrow())
+                .as("the summary")
+                .isBetween(Duration.ofDays(400), Duration.ofDays(403));
         assertThat(left.get(0).orElseThrow())
                 .isBetween(Duration.ofDays(34), Duration.ofDays(35).plusSeconds(1));
         assertThat(left.get(1)).isEmpty();
@@ -221,5 +227,45 @@ abstract class OnceContract extends MinimumTimeContract {
         assertThat(failure(a.once(name("x"), "mine").begin(take(a.lock(name("x"))))))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("forget the run");
+    }
+
+    @Test
+    final void O11_aScheduledJobIsRunningFailedOkAndOverdue_untilItIsForgotten() {
+        need(Capability.KEY_VALUE);
+        Instant noon = Instant.parse("2026-03-30T12:00:00Z");
+        Once job = a.onceAt(name(), noon, noon.plusSeconds(60)).withClock(Clock.fixed(noon, ZoneOffset.UTC));
+        Attempt running = begin(job);
+        assertThat(statesAt(noon)).containsExactly(JobStatus.State.RUNNING);
+        assertThatThrownBy(() -> JobRuns.of(b).forgetAll(name())).hasMessageContaining("is running");
+        running.lease().release();
+        assertThat(statesAt(noon)).containsExactly(JobStatus.State.FAILED);
+        assertThat(call(() -> job.run(attempt -> {}))).isTrue();
+        assertThat(statesAt(noon.plusSeconds(89))).containsExactly(JobStatus.State.OK);
+        assertThat(JobRuns.of(b).forget(name(), "2026-03-30T12:00Z")).isTrue();
+        assertThat(statesAt(noon.plusSeconds(90))).containsExactly(JobStatus.State.OVERDUE);
+        assertThat(JobRuns.of(b).forgetAll(name())).isTrue();
+        assertThat(statesAt(noon)).isEmpty();
+    }
+
+    private List<JobStatus.State> statesAt(Instant time) {
+        return JobRuns.of(c).check(time).stream()
+                .filter(job -> job.name().equals(name()))
+                .map(JobStatus::state)
+                .toList();
+    }
+
+    @Test
+    final void O10_anAttemptKeepsItsLockAfterItsTimeLimit_andRecordsItsFailure() {
+        Attempt hung = begin(once(a).withOptions(LockOptions.atMost(lease().dividedBy(20))));
+        CompletableFuture<Object> told = new CompletableFuture<>();
+        hung.lease().onLost(told::complete);
+        passes(10);
+        await(told);
+        assertThatThrownBy(hung.lease()::checkpoint).hasMessageContaining("time limit");
+        assertThat(run().state()).isEqualTo(JobRun.State.RUNNING);
+        await(hung.failed());
+        hung.lease().close();
+        assertThat(run().state()).isEqualTo(JobRun.State.FAILED);
+        assertFree(c.lock(name()));
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
@@ -12,9 +13,11 @@ import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
+import io.claviger.once.JobStatus;
 import io.claviger.once.Once;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.PutRequest;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Clock;
@@ -24,6 +27,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** Tests one-time jobs with a moving calendar, unusual results and a full store. */
@@ -149,6 +153,24 @@ class OnceTest {
         assertThatThrownBy(() -> recorded.getNow(null)).hasCauseInstanceOf(RejectedException.class);
     }
 
+    @Test
+    void O12_aSummaryThatFailsOrHangsKeepsNoJobFromRunning() {
+        for (CompletableFuture<?> answer :
+                List.of(CompletableFuture.failedFuture(new RejectedException("full")), new CompletableFuture<>())) {
+            Once job = withWrites(put -> put.key().endsWith("/ "), answer)
+                    .oncePer("job", CalendarPeriod.DAY)
+                    .withClock(berlin)
+                    .withLog((level, text) -> {});
+            try (Lease lease = job.lock().tryAcquire().orElseThrow()) {
+                CompletableFuture<Void> recorded = job.begin(lease).thenCompose(turn -> ((Attempt) turn).succeeded());
+                space.advance(Duration.ofSeconds(21));
+                assertThat(recorded).isCompleted();
+            }
+            assertThat(runs.check(now)).extracting(JobStatus::state).containsExactly(JobStatus.State.OK);
+            now = now.plus(Duration.ofDays(3));
+        }
+    }
+
     private CompletableFuture<Void> succeedWhileFull() {
         Once once = withFullStore().once("job", "key");
         Attempt attempt =
@@ -159,11 +181,15 @@ class OnceTest {
 
     /** Returns a client whose writes are refused while {@link #full} is set. */
     private LockClient withFullStore() {
+        return withWrites(put -> full, CompletableFuture.failedFuture(new RejectedException("the disk is full")));
+    }
+
+    private LockClient withWrites(Predicate<PutRequest> affected, CompletableFuture<?> answer) {
         LockBackend backend = space.open().backend();
         KeyValueBackend store = proxy(
                 KeyValueBackend.class,
-                (self, method, arguments) -> full && method.getName().equals("put")
-                        ? CompletableFuture.failedFuture(new RejectedException("the disk is full"))
+                (self, method, arguments) -> method.getName().equals("put") && affected.test((PutRequest) arguments[0])
+                        ? answer
                         : method.invoke(backend.keyValues(), arguments));
         return LockClient.over(proxy(
                 LockBackend.class,

@@ -1,0 +1,152 @@
+package io.claviger.once;
+
+import io.claviger.kv.PutOptions;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * One scheduled time of a periodic job, or one period of the calendar. Immutable.
+ *
+ * @param key the key of its run
+ * @param schedule a period such as {@code day}, the text of a schedule, or empty if only the caller's scheduler knows it
+ * @param zone the name of the time zone; empty if it is unknown or does not matter
+ * @param start the scheduled time, or the start of the period
+ * @param next the start of the next occurrence
+ * @param due the time at which the job is overdue, unless a later run has started (SPEC O11)
+ * @param retention how long the record of the run is kept
+ */
+public record Occurrence(
+        String key, String schedule, String zone, Instant start, Instant next, Instant due, Duration retention) {
+    /** How late a scheduled run may start before its job is overdue: 5 minutes, or half of the gap if that is less. */
+    public static final Duration MAX_DELAY = Duration.ofMinutes(5);
+
+    /** The shortest time for which the record of a scheduled run is kept: 24 hours. */
+    public static final Duration MIN_RETENTION = Duration.ofDays(1);
+
+    /** The number of runs of a schedule whose records are kept at least: 30. */
+    public static final int KEPT_RUNS = 30;
+
+    private static final Instant LATEST = Instant.parse("9999-01-01T00:00:00Z");
+
+    /** One gap says little about nights and weekends. So the records of this many gaps are kept, for up to 35 days. */
+    private static final int KEPT_SHORT_GAPS = 1_440;
+
+    /** This many days contain 30 working days. */
+    private static final int KEPT_GAPS = 45;
+
+    /**
+     * Returns the occurrence of a scheduled time. Fractions of a second are ignored.
+     *
+     * @throws IllegalArgumentException unless {@code next} is later, and both are in the years 1970 to 9998
+     */
+    public static Occurrence at(Instant scheduled, Instant next) {
+        Instant start = checked("scheduled", scheduled);
+        Instant end = checked("next", next);
+        if (!end.isAfter(start)) {
+            throw new IllegalArgumentException("'next' must be at least a second after 'scheduled', which is " + start
+                    + ", but it is " + end + ". Pass the time of the following run");
+        }
+        Duration gap = Duration.between(start, end);
+        Duration kept =
+                max(gap.multipliedBy(KEPT_GAPS), min(gap.multipliedBy(KEPT_SHORT_GAPS), CalendarPeriod.MIN_RETENTION));
+        return scheduled("", "", start, end, kept);
+    }
+
+    /** Returns the period that contains a time. Its job is overdue at the end of the next period. */
+    public static Occurrence of(CalendarPeriod period, ZonedDateTime time) {
+        return new Occurrence(
+                period.keyAt(time),
+                period.word(),
+                period == CalendarPeriod.HOUR ? "" : time.getZone().getId(),
+                period.start(time, 0),
+                period.start(time, 1),
+                period.start(time, 2),
+                period.retention());
+    }
+
+    static Occurrence scheduled(String schedule, String zone, Instant start, Instant next, Duration kept) {
+        return new Occurrence(
+                start.atOffset(ZoneOffset.UTC).toString(),
+                schedule,
+                zone,
+                start,
+                next,
+                next.plus(min(MAX_DELAY, Duration.between(start, next).dividedBy(2))),
+                min(max(kept, MIN_RETENTION), PutOptions.MAX_TIME_TO_LIVE));
+    }
+
+    /** Returns whether this is a scheduled time, and not a period of the calendar. */
+    public boolean isScheduled() {
+        return Arrays.stream(CalendarPeriod.values())
+                .noneMatch(period -> period.word().equals(schedule));
+    }
+
+    /** Returns the time that people know as the next run's: its scheduled time, or the end of its period. */
+    public Instant expected() {
+        return isScheduled() ? next : due;
+    }
+
+    /**
+     * Returns how long a caller waits for the lock (SPEC O8): until the next scheduled time, or for one gap if that has
+     * passed already. Empty for a period of the calendar.
+     */
+    public Optional<Duration> waitLimit(Instant now) {
+        return isScheduled() ? Optional.of(Duration.between(now.isBefore(next) ? now : start, next)) : Optional.empty();
+    }
+
+    /** Returns whether two hosts are known to disagree about the keys of a job. */
+    boolean contradicts(Occurrence other) {
+        if (schedule.isEmpty() || other.schedule.isEmpty()) {
+            return isScheduled() != other.isScheduled();
+        }
+        return !schedule.equals(other.schedule) || !hasZone(other.zone);
+    }
+
+    /** Two names may mean one zone, so their offsets in summer and winter decide. */
+    private boolean hasZone(String other) {
+        if (zone.isEmpty() || other.isEmpty() || zone.equals(other)) {
+            return true;
+        }
+        try {
+            return Stream.of(start, start.plus(Duration.ofDays(182)))
+                    .allMatch(time -> time.atZone(ZoneId.of(zone))
+                            .getOffset()
+                            .equals(time.atZone(ZoneId.of(other)).getOffset()));
+        } catch (DateTimeException unknown) {
+            return false;
+        }
+    }
+
+    String describe() {
+        return (schedule.isEmpty() ? "the times of a scheduler" : "'" + schedule + "'")
+                + (zone.isEmpty() ? "" : " in " + zone);
+    }
+
+    static boolean isPlausible(Instant time) {
+        return !time.isBefore(Instant.EPOCH) && time.isBefore(LATEST);
+    }
+
+    private static Instant checked(String field, Instant time) {
+        if (!isPlausible(Objects.requireNonNull(time, field))) {
+            throw new IllegalArgumentException("'" + field + "' must be in the years 1970 to 9998, but it is " + time);
+        }
+        return time.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    static Duration min(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
+    }
+
+    static Duration max(Duration one, Duration other) {
+        return one.compareTo(other) > 0 ? one : other;
+    }
+}

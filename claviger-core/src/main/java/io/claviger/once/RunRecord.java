@@ -1,0 +1,135 @@
+package io.claviger.once;
+
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.FormFields;
+import io.claviger.kv.Entry;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * The record of a run, with the fields that only serve the check. They never decide whether a job runs.
+ *
+ * <p>Internal; may change in any release.
+ *
+ * @param occurrence empty if the job is not periodic. Its retention is not stored
+ * @param maxAttempts the number of attempts that the last host has allowed; 0 if that is unknown
+ * @param deadline the end of the attempt's time limit
+ */
+public record RunRecord(
+        JobRun run, Optional<Occurrence> occurrence, int maxAttempts, Optional<Instant> deadline, boolean watched) {
+    /** A time that is further ahead comes from a wrong clock. */
+    private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofHours(1);
+
+    /** The zone in which each day ends last. */
+    private static final ZoneOffset LAST_ZONE = ZoneOffset.ofHours(-12);
+
+    /** Reads a record, without its result. Returns empty if it is not that of a run. */
+    public static Optional<RunRecord> of(Entry record) {
+        return DerivedNames.ofOnceRecord(record.key())
+                .flatMap(parts ->
+                        of(parts, record.value().asBytes(), record.timeLeft().isPresent()));
+    }
+
+    static Optional<RunRecord> of(DerivedNames.Parts parts, byte[] value, boolean expires) {
+        try {
+            FormFields fields = FormFields.read(value, JobRun.FORMAT);
+            JobRun run = JobRun.of(parts, fields);
+            Optional<Occurrence> occurrence = fields.optional("schedule")
+                    .map(schedule -> new Occurrence(
+                            run.key(),
+                            schedule,
+                            fields.text("zone"),
+                            time(fields.text("scheduled_ms")),
+                            time(fields.text("next_ms")),
+                            time(fields.text("due_ms")),
+                            Duration.ZERO));
+            return Optional.of(new RunRecord(
+                                    run,
+                                    occurrence.or(() -> expires ? ofKey(run) : Optional.empty()),
+                                    fields.optional("max_attempts")
+                                            .map(Integer::parseInt)
+                                            .orElse(0),
+                                    fields.optional("deadline_ms").map(RunRecord::time),
+                                    !fields.all("watched").contains("false"))
+                            .withoutResult())
+                    .filter(read -> Occurrence.isPlausible(read.end()));
+        } catch (IllegalArgumentException | ArithmeticException foreign) {
+            return Optional.empty();
+        }
+    }
+
+    /** A client of 0.1.0 records no period. Its key tells the period, but not the zone. */
+    private static Optional<Occurrence> ofKey(JobRun run) {
+        for (CalendarPeriod period : CalendarPeriod.values()) {
+            Optional<ZonedDateTime> start = period.startOf(run.key())
+                    .map(local -> local.atZone(period == CalendarPeriod.HOUR ? ZoneOffset.UTC : LAST_ZONE));
+            if (start.isPresent()) {
+                // The period had begun when its run started.
+                Instant latest = start.get().toInstant();
+                return Optional.of(new Occurrence(
+                        run.key(),
+                        period.word(),
+                        "",
+                        latest.isAfter(run.started()) ? run.started() : latest,
+                        period.start(start.get(), 1),
+                        period.start(start.get(), 2),
+                        Duration.ZERO));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Instant time(String millis) {
+        return Instant.ofEpochMilli(Long.parseLong(millis));
+    }
+
+    /** Returns the order of runs, the oldest first. A run from the future would hide all others, so it comes first. */
+    public static Comparator<RunRecord> order(Instant now) {
+        Instant future = now.plus(MAX_CLOCK_DIFFERENCE);
+        return Comparator.comparing((RunRecord record) -> record.place().isBefore(future))
+                .thenComparing(RunRecord::place)
+                .thenComparing(record -> record.run.key());
+    }
+
+    /** Returns the start, moved into its occurrence, so that a late repetition does not become the newest run. */
+    private Instant place() {
+        Instant started = run.started();
+        return occurrence
+                .map(own -> started.isBefore(own.start())
+                        ? own.start()
+                        : started.isBefore(own.next()) ? started : own.next().minusMillis(1))
+                .orElse(started);
+    }
+
+    Instant end() {
+        return run.started().plus(run.duration().orElse(Duration.ZERO));
+    }
+
+    boolean hasKeyOf(RunRecord other) {
+        return run.key().equals(other.run.key());
+    }
+
+    RunRecord endedAs(JobRun ended) {
+        return new RunRecord(ended, occurrence, maxAttempts, Optional.empty(), watched);
+    }
+
+    RunRecord withoutResult() {
+        JobRun bare = run.ended(run.state(), run.duration(), run.exitStatus(), Optional.empty());
+        return new RunRecord(bare, occurrence, maxAttempts, deadline, watched);
+    }
+
+    String encoded() {
+        FormFields fields = run.fields().add("max_attempts", maxAttempts);
+        occurrence.ifPresent(own -> fields.add("schedule", own.schedule())
+                .add("zone", own.zone())
+                .add("scheduled_ms", own.start().toEpochMilli())
+                .add("next_ms", own.next().toEpochMilli())
+                .add("due_ms", own.due().toEpochMilli()));
+        deadline.ifPresent(end -> fields.add("deadline_ms", end.toEpochMilli()));
+        return (watched ? fields : fields.add("watched", false)).encoded();
+    }
+}

@@ -1,0 +1,141 @@
+package io.claviger.once;
+
+import io.claviger.internal.DerivedNames;
+import io.claviger.kv.Entry;
+import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.PutOptions;
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.LockBackend;
+import io.claviger.spi.TimeSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Keeps the summary of a periodic job up to date during one call, under the job's lock; see {@link JobHistory}.
+ *
+ * <p>Its futures never fail, and have a timeout, because the summary must not keep a job from running (SPEC O12).
+ */
+final class SummaryWriter {
+    /** How long a job stays overdue. */
+    private static final Duration RETENTION = Duration.ofDays(400);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private final LockBackend backend;
+    private final KeyValueStore guarded;
+    private final RunRecord first;
+    private final String name;
+    private final String key;
+    private final Instant now;
+    private final Consumer<String> warn;
+
+    /** The records that were there before this call: the summary, or else the first runs. */
+    private final CompletableFuture<List<Entry>> before;
+
+    /** Starts to read the summary. {@code first} is the run as this caller has begun or found it. */
+    SummaryWriter(LockBackend backend, KeyValueStore guarded, RunRecord first, Instant now, Consumer<String> warn) {
+        this.backend = backend;
+        this.guarded = guarded;
+        this.first = first;
+        this.name = first.run().name();
+        this.key = DerivedNames.onceSummary(name);
+        this.now = now;
+        this.warn = warn;
+        this.before = first.occurrence().isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : guarded.getAsync(key)
+                        .thenCompose(summary -> summary.isPresent() || !first.watched()
+                                ? CompletableFuture.completedFuture(
+                                        summary.stream().toList())
+                                : earlierRuns());
+    }
+
+    private CompletableFuture<List<Entry>> earlierRuns() {
+        return guarded.listAsync(DerivedNames.onceRecord(name, ""))
+                .thenApply(page -> page.entries().stream()
+                        .filter(record -> !record.key().equals(first.run().recordKey()))
+                        .toList())
+                .exceptionally(unknown -> List.of());
+    }
+
+    /** Warns if the last run had another schedule (O9), and adds the run. */
+    CompletableFuture<Void> begin() {
+        return update(records -> {
+            history(records).newest().ifPresent(this::compare);
+            if (first.watched()) {
+                return write(records, first);
+            }
+            return records.isEmpty() ? CompletableFuture.completedFuture(null) : guarded.deleteAsync(key);
+        });
+    }
+
+    /** Adds the end of the attempt. */
+    CompletableFuture<Void> end(RunRecord ended) {
+        return first.watched() ? update(records -> write(records, ended)) : CompletableFuture.completedFuture(null);
+    }
+
+    /** Takes back an attempt that has not started. */
+    CompletableFuture<Void> restore() {
+        return update(records -> {
+            JobHistory job = history(records);
+            return job.isWatched() ? put(job) : guarded.deleteAsync(key);
+        });
+    }
+
+    private void compare(RunRecord last) {
+        Occurrence own = first.occurrence().orElseThrow();
+        last.occurrence()
+                .filter(own::contradicts)
+                .ifPresent(other -> warn.accept("the job '" + name + "' has " + own.describe()
+                        + " here, but its last run on " + last.run().host() + " had " + other.describe()
+                        + ". Give all hosts the same schedule and time zone, or the job may run twice"));
+    }
+
+    private JobHistory history(List<Entry> records) {
+        JobHistory job = new JobHistory(name, now, false);
+        records.forEach(job::add);
+        return job;
+    }
+
+    private CompletableFuture<?> write(List<Entry> records, RunRecord run) {
+        JobHistory job = history(records);
+        job.addRun(run.withoutResult());
+        byte[] summary = job.summary().asBytes();
+        boolean isKnown = first.run().state() == JobRun.State.SUCCEEDED
+                && records.stream()
+                        .anyMatch(record -> Arrays.equals(record.value().asBytes(), summary));
+        return isKnown ? CompletableFuture.completedFuture(null) : put(job);
+    }
+
+    private CompletableFuture<?> put(JobHistory job) {
+        Instant due =
+                job.newest().flatMap(RunRecord::occurrence).map(Occurrence::due).orElse(now);
+        Duration kept = RETENTION.plus(Occurrence.max(Duration.ZERO, Duration.between(now, due)));
+        return guarded.putAsync(
+                key, job.summary(), PutOptions.timeToLive(Occurrence.min(kept, PutOptions.MAX_TIME_TO_LIVE)));
+    }
+
+    private CompletableFuture<Void> update(Function<List<Entry>, CompletableFuture<?>> change) {
+        if (first.occurrence().isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        TimeSource.Timer timeout = backend.time()
+                .schedule(() -> Callbacks.run(backend.executor(), () -> done.complete(null)), PATIENCE.toNanos());
+        before.thenCompose(records -> change.apply(records).thenRun(() -> {})).whenComplete((written, failure) -> {
+            timeout.cancel();
+            if (failure != null && !done.isDone()) {
+                Callbacks.runHere(() -> warn.accept("the summary of the job '" + name
+                        + "' was not written, so its check" + " relies on the records of its runs: "
+                        + Callbacks.cause(failure).getMessage()));
+            }
+            done.complete(null);
+        });
+        return done;
+    }
+}
