@@ -55,6 +55,7 @@
     <aws-lambda.version>1.3.0</aws-lambda.version>
     <aws-sdk.version>2.56.0</aws-sdk.version>
     <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <errorprone-annotations.version>2.50.0</errorprone-annotations.version>
     <errorprone.options>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF</errorprone.options>
     <!-- Tests are many, and these checks take half of the time of compilation: -Pfull and CI do them. -->
@@ -268,6 +269,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.cronutils</groupId>
+        <artifactId>cron-utils</artifactId>
+        <version>${cron-utils.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

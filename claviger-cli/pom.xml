@@ -20,6 +20,10 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.cronutils</groupId>
+      <artifactId>cron-utils</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-core</artifactId>
     </dependency>

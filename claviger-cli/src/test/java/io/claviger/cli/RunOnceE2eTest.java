@@ -70,15 +70,37 @@ class RunOnceE2eTest {
         assertThat(keyAt("2026-10-25 23:00:01 UTC")).isEqualTo("2026-10-26\n");
     }
 
+    @Test
+    @Tag("full")
+    void O7_aRepetitionInTheMorningLeavesTheEveningItsRun() throws Exception {
+        JobServer.assumeLinuxWith("faketime");
+        assertThat(startAt("2030-03-05 06:10 UTC", "30 20 * * *").out()).isEqualTo("2030-03-04T19:30Z\n");
+        assertThat(startAt("2030-03-05 19:29:57 UTC", "30 20 * * *").out()).isEqualTo("2030-03-05T19:30Z\n");
+        assertThat(startAt("2030-03-05 23:30 UTC", "30 20 * * *")).isEqualTo(new Program.Result(0, "", ""));
+    }
+
+    @Test
+    @Tag("full")
+    void O8_aHostGivesUpAtTheNextScheduledTime() throws Exception {
+        JobServer.assumeLinuxWith("faketime");
+        host(Map.of(), "echo hung; exec sleep 600").awaitOut("hung");
+        Program.Result waited = startAt("2030-03-05 06:10:50 UTC", "* * * * *");
+        assertThat(waited.status()).isEqualTo(123);
+        assertThat(waited.err()).contains("job is still taken at its next scheduled time");
+    }
+
     /** Starts a daily job in central Europe at a time, and returns its key if it has run. */
     private String keyAt(String time) throws Exception {
-        List<String> words = new ArrayList<>(List.of("faketime", time));
-        words.addAll(server.wrapper("run", "job", "--once-per", "day"));
-        words.addAll(List.of("printenv", "CLAVIGER_ONCE_KEY"));
-        Program.Result result =
-                start(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"), words).await();
+        Program.Result result = startAt(time, "day");
         assertThat(result.status()).as(result.err()).isZero();
         return result.out();
+    }
+
+    private Program.Result startAt(String time, String period) throws Exception {
+        List<String> words = new ArrayList<>(List.of("faketime", time));
+        words.addAll(server.wrapper("run", "job", "--once-per", period));
+        words.addAll(List.of("printenv", "CLAVIGER_ONCE_KEY"));
+        return start(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"), words).await();
     }
 
     @Test

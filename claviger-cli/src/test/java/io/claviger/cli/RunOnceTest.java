@@ -182,7 +182,8 @@ class RunOnceTest {
         InJvm next = run(Map.of("TZ", "UTC-14"), "--once-per day job", "echo next");
         go();
         assertSilent(first, 0);
-        assertSilent(next, 0);
+        assertThat(next.status()).isZero();
+        assertThat(next.err()).contains("'day' in UTC-14 here").hasLineCount(1);
         assertThat(log()).containsExactly("first", "next");
     }
 

@@ -21,6 +21,9 @@ public final class ExitCodes {
     /** A lock was not granted: it is held by others, or was refused. */
     public static final int NOT_GRANTED = 123;
 
+    /** The command was stopped at its time limit. The program {@code timeout} has the same status. */
+    public static final int TIMED_OUT = 124;
+
     /** The server or the table could not be reached, or refused the client. Also for its identity's roles and limits. */
     public static final int NO_SERVER = 125;
 

@@ -7,13 +7,14 @@ import io.claviger.cli.options.Command;
 @Command(
         name = "once",
         header = {
-            "List the runs of run-once jobs, or let a job run again.",
+            "Check or list run-once jobs, or let a job run again.",
             "",
             "  claviger run --once v42 migrate -- ./migrate.sh    start such a job",
+            "  claviger once check",
             "  claviger once ls",
             "  claviger once forget migrate v42",
             ""
         },
         usage = "claviger once COMMAND",
-        subcommands = {OnceListCommand.class, OnceForgetCommand.class})
+        subcommands = {OnceCheckCommand.class, OnceListCommand.class, OnceForgetCommand.class})
 public final class OnceCommand extends GroupCommand {}

@@ -5,28 +5,44 @@ import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
+import io.claviger.once.JobRuns;
 import io.claviger.once.Once;
 import java.util.List;
+import java.util.Optional;
 
-/** {@code claviger once forget}: deletes the record of a run. */
+/** {@code claviger once forget}: deletes the record of a run, or all records of a job. */
 @Command(
         name = "forget",
         header = {
-            "Let a job run again with a key, with all its attempts.",
+            "Let a job run again with a key, with all its attempts, or retire it.",
             "",
             "  claviger once forget migrate v42",
             "  claviger once forget nightly 2026-03-29    the key is in: claviger once ls",
+            "  claviger once forget nightly --all         once check no longer expects it",
             ""
         },
-        usage = "claviger once forget [options] NAME KEY",
+        usage = "claviger once forget [options] NAME KEY|--all",
         footer = "Exit status: 0 done, 1 no such run, 123 running or refused, 125 no server.")
 final class OnceForgetCommand extends RunsCommand {
     @Argument(label = "NAME")
     private String job = "";
 
-    @Argument(label = "KEY", index = 1)
-    private String key = "";
+    @Argument(label = "KEY", index = 1, optional = true)
+    private Optional<String> key = Optional.empty();
+
+    @OptionGroup
+    private final Scope scope = new Scope();
+
+    /** A variable must not widen a deletion. */
+    @CommandLineOnly
+    static final class Scope {
+        @Option(name = "--all", description = "forget all runs of the job")
+        boolean all;
+    }
 
     OnceForgetCommand(CliContext context) {
         super(context);
@@ -35,6 +51,26 @@ final class OnceForgetCommand extends RunsCommand {
     @Override
     protected int run() {
         LockNames.check(List.of(job));
+        if (scope.all == key.isPresent()) {
+            throw new BadOptionException(
+                    scope.all
+                            ? "--all cannot be combined with a KEY. Leave out one of them"
+                            : "KEY is missing. Take it from 'claviger once ls', or retire the job with --all");
+        }
+        return key.map(this::forgetRun).orElseGet(() -> withRuns(this::forgetJob));
+    }
+
+    private int forgetJob(JobRuns runs) {
+        if (runs.forgetAll(job)) {
+            out().println("forgot all runs of " + LockWords.quoted(job) + ". No check expects it, until it runs again");
+            return 0;
+        }
+        literal.check(job);
+        complain("there is no run of " + LockWords.quoted(job) + ". To see the jobs: claviger once check");
+        return NOTHING;
+    }
+
+    private int forgetRun(String key) {
         try {
             Once.check(job, key);
         } catch (IllegalArgumentException invalid) {

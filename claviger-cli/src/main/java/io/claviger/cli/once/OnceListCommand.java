@@ -15,10 +15,7 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.once.JobRun;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /** {@code claviger once ls}: lists the last runs of each job. */
@@ -86,13 +83,12 @@ final class OnceListCommand extends RunsCommand {
                 run.state().word() + (status == 0 ? "" : " (" + status + ")"),
                 run.host(),
                 LockWords.number(run.attempts()),
-                DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT)
-                        .format(run.started().atOffset(ZoneOffset.UTC)),
+                minute(run.started()),
                 duration.map(LockWords::age).orElse("-"));
     }
 
     /** Other programs rely on the names of the fields: add fields, but never rename them. */
-    private static JsonObject json(JobRun run) {
+    static JsonObject json(JobRun run) {
         JsonObject json = new JsonObject();
         json.addProperty("name", run.name());
         json.addProperty("key", run.key());

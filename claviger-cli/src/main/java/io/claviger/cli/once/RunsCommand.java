@@ -12,6 +12,10 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.once.JobRuns;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 import java.util.function.ToIntFunction;
 
 /** Base class of the commands for runs. Opens the client, and turns failures into messages and exit statuses. */
@@ -38,5 +42,10 @@ abstract class RunsCommand extends CliCommand {
                 throw new BadOptionException(String.valueOf(wrong.getMessage()));
             }
         }
+    }
+
+    /** Returns a time in UTC, for a table. */
+    static String minute(Instant time) {
+        return DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm", Locale.ROOT).format(time.atOffset(ZoneOffset.UTC));
     }
 }

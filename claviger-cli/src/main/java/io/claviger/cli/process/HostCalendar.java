@@ -23,7 +23,7 @@ public final class HostCalendar {
     /** The {@code PATH} of a job may lack the system's directories, or begin with another {@code date}. */
     private static final List<String> PROGRAMS = List.of("/bin/date", "/usr/bin/date", "date");
 
-    private static final String ZONE = "TZ";
+    static final String ZONE = "TZ";
     private static final String ZONE_DIRECTORY = "TZDIR";
     private static final int MAX_OUTPUT_BYTES = 64;
 
@@ -31,8 +31,20 @@ public final class HostCalendar {
 
     /** Returns the local time, with its offset from UTC; empty if {@code date} cannot be run. <b>Blocks</b> briefly. */
     public static Optional<ZonedDateTime> now(Map<String, String> environment) {
+        return ask(List.of(), environment);
+    }
+
+    /** Like {@link #now}, for another time. The option for that is {@code -d} in GNU and BusyBox, and {@code -r} in BSD. */
+    static Optional<ZonedDateTime> at(long epochSecond, Map<String, String> environment) {
+        List<String> option = System.getProperty("os.name", "").matches("Mac.*|.*BSD")
+                ? List.of("-r", String.valueOf(epochSecond))
+                : List.of("-d", "@" + epochSecond);
+        return ask(option, environment);
+    }
+
+    private static Optional<ZonedDateTime> ask(List<String> options, Map<String, String> environment) {
         return PROGRAMS.stream()
-                .map(program -> ask(program, environment))
+                .map(program -> run(program, options, environment))
                 .filter(Optional::isPresent)
                 .map(Optional::get)
                 .findFirst();
@@ -50,9 +62,10 @@ public final class HostCalendar {
                         .isFile());
     }
 
-    private static Optional<ZonedDateTime> ask(String program, Map<String, String> environment) {
+    private static Optional<ZonedDateTime> run(String program, List<String> options, Map<String, String> environment) {
         ProcessBuilder date =
                 new ProcessBuilder(program, "+%Y-%m-%dT%H:%M:%S%z").redirectError(ProcessBuilder.Redirect.DISCARD);
+        date.command().addAll(1, options);
         // With a preloaded library such as faketime's, the command sees another date than this JVM.
         date.environment().putAll(CallerEnvironment.variables());
         date.environment().put("LC_ALL", "C");

@@ -4,6 +4,7 @@ import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.Stopper;
+import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,11 +30,15 @@ final class CommandSupervisor {
     private final String names;
     private final ValidityWatch validity;
     private final Duration grace;
+    private final long startNanos = System.nanoTime();
     private final Consumer<String> say;
     private final BlockingQueue<HolderEvent> events;
 
     /** Whether a lock is lost, or cannot be renewed in time. The user has been told. */
     private boolean lost;
+
+    private Optional<Duration> atMost;
+    private boolean timedOut;
 
     private Optional<Signals.Kind> firstSignal = Optional.empty();
 
@@ -41,6 +46,7 @@ final class CommandSupervisor {
      * Creates a supervisor for a command that was just started.
      *
      * @param names the names of the locks, quoted for messages
+     * @param atMost the time limit of the command
      * @param events signals, losses of locks, and the end of the command
      */
     CommandSupervisor(
@@ -48,12 +54,14 @@ final class CommandSupervisor {
             String names,
             ValidityWatch validity,
             Duration grace,
+            Optional<Duration> atMost,
             Consumer<String> say,
             BlockingQueue<HolderEvent> events) {
         this.command = command;
         this.names = names;
         this.validity = validity;
         this.grace = grace;
+        this.atMost = atMost;
         this.say = say;
         this.events = events;
     }
@@ -62,8 +70,8 @@ final class CommandSupervisor {
      * Handles all events until the command has ended. If the command was stopped, also waits for the processes that it
      * started.
      *
-     * <p><b>Blocks</b> as long as the command runs, even after a signal. The time is limited only when a lock is lost
-     * or cannot be renewed.
+     * <p><b>Blocks</b> as long as the command runs, even after a signal. The time is limited only by {@code --at-most},
+     * and when a lock is lost or cannot be renewed.
      *
      * @return the exit status
      */
@@ -78,7 +86,7 @@ final class CommandSupervisor {
             // In this order, the deadline is at least as late as the one that the pause was calculated for.
             Duration pause = validity.untilNextLook();
             command.killAfter(validity::untilEnd);
-            HolderEvent event = events.poll(pause.toNanos(), TimeUnit.NANOSECONDS);
+            HolderEvent event = events.poll(Math.min(pause.toNanos(), nanosUntilLimit()), TimeUnit.NANOSECONDS);
             if (event instanceof HolderEvent.CommandEnded end) {
                 return ended(end.status());
             }
@@ -87,7 +95,22 @@ final class CommandSupervisor {
             if (lost) {
                 return stop(ExitCodes.LOST);
             }
+            if (nanosUntilLimit() <= 0) {
+                if (command.isAlive()) {
+                    timedOut = true;
+                    say.accept("the command still runs after --at-most " + Durations.format(atMost.orElseThrow())
+                            + ". Stopping it");
+                    return stop(ExitCodes.TIMED_OUT);
+                }
+                // The command has ended in time, and its status is on the way.
+                atMost = Optional.empty();
+            }
         }
+    }
+
+    private long nanosUntilLimit() {
+        return atMost.map(limit -> limit.toNanos() - (System.nanoTime() - startNanos))
+                .orElse(Long.MAX_VALUE);
     }
 
     /**
@@ -134,6 +157,7 @@ final class CommandSupervisor {
     /** Stops the processes of the command, and waits until none of them runs. */
     private int stop(int status) throws InterruptedException {
         Stopper stopper = new Stopper(grace, KILL_LIMIT, say);
+        boolean stoppable = true;
         while (true) {
             List<ProcessHandle> running = command.running();
             if (running.isEmpty()) {
@@ -145,7 +169,9 @@ final class CommandSupervisor {
             if (over) {
                 stopper.killNow();
             }
-            if (!stopper.step(running)) {
+            stoppable = stoppable && stopper.step(running);
+            // A time limit never frees the lock of a process that KILL has not ended, such as one of another user.
+            if (!stoppable && (!timedOut || lost || firstSignal.isPresent())) {
                 break;
             }
             Duration pause = over || left.compareTo(LOOK_EVERY) > 0 ? LOOK_EVERY : left;

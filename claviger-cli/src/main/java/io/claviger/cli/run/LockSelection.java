@@ -9,10 +9,12 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Durations;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The locks that a command asks for, read from all sources and checked.
@@ -58,7 +60,16 @@ public record LockSelection(
 
     /** Returns this selection as the lock of a run-once job. */
     LockSelection forJob(OncePlan plan) {
-        return new LockSelection(names, waitLimit, skips, new OneTime(plan), options);
+        Optional<Duration> shorter =
+                Stream.concat(waitLimit.stream(), plan.waitLimit().stream()).min(Comparator.naturalOrder());
+        return new LockSelection(names, shorter, skips, new OneTime(plan), options);
+    }
+
+    /** Returns whether the wait ends because the next run of a job is due. */
+    boolean waitsUntilNextRun() {
+        return kind instanceof OneTime once
+                && waitLimit.isPresent()
+                && waitLimit.equals(once.plan().waitLimit());
     }
 
     /** Returns whether the lock is not needed any more: it is that of a run-once job that has succeeded. <b>May block.</b> */

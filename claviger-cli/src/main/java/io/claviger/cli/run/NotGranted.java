@@ -33,7 +33,9 @@ final class NotGranted {
      */
     static String line(LockSelection selection, Connection connection, Connection.Opener opener, LockClient client) {
         Duration limit = selection.waitLimit().orElse(Duration.ZERO);
-        String taken = limit.isZero() ? "taken" : "still taken after " + Durations.format(limit);
+        String taken = selection.waitsUntilNextRun()
+                ? "still taken at its next scheduled time"
+                : limit.isZero() ? "taken" : "still taken after " + Durations.format(limit);
         return holder(selection, connection, opener, client)
                 .map(holder -> TerminalText.of(holder.name()) + " is " + taken + ": " + holder.words())
                 .orElseGet(() -> selection.names().size() == 1

@@ -6,11 +6,7 @@ import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockWords;
-import io.claviger.cli.process.HostCalendar;
-import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Once;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,12 +20,7 @@ final class OnceOptions {
     static final List<String> VARIABLES = List.of("CLAVIGER_ONCE", "CLAVIGER_ONCE_PER", "CLAVIGER_ATTEMPTS");
 
     private static final String ONCE = "--once";
-    private static final String ONCE_PER = "--once-per";
-
-    /** The words that users type for a period. */
-    private static final Map<String, String> PERIOD_WORDS = Map.of(
-            "hour", "hour", "hourly", "hour", "day", "day", "daily", "day", "week", "week", "weekly", "week", "month",
-            "month", "monthly", "month");
+    private static final String ONCE_PER = PeriodOption.NAME;
 
     @Option(name = ONCE, label = "KEY", description = "run unless it has succeeded with this key")
     private Optional<String> key = Optional.empty();
@@ -37,7 +28,7 @@ final class OnceOptions {
     @Option(
             name = ONCE_PER,
             label = "day",
-            description = "the key is the current hour, day, week or month",
+            description = "per hour, day, week, month, or 'CRON SCHEDULE'",
             converter = Converters.Word.class)
     private Optional<String> period = Optional.empty();
 
@@ -75,6 +66,7 @@ final class OnceOptions {
             throw new BadOptionException(
                     option, "cannot be combined with " + kind.get() + ": a run-once job needs a plain lock");
         }
+        period.ifPresent(text -> PeriodOption.checkQuoted(text, names));
         if (names.size() > 1) {
             throw new BadOptionException(
                     option,
@@ -82,10 +74,13 @@ final class OnceOptions {
                             + ". For more locks, begin the command with another claviger run");
         }
         key.ifPresent(text -> checkKey(text, locking.literal));
-        Optional<OncePlan.Period> current = period.map(word -> current(period(word), environment, say));
+        key.filter(text -> text.matches("([-\\d*,/]+ +){3}\\S+ +\\S+|@[a-z]+ly") && text.matches(".*[*@].*"))
+                .ifPresent(text -> say.accept("WARNING: with the key " + LockWords.quoted(text)
+                        + ", the job runs once, and never again. For a schedule, write --once-per"));
+        Optional<OncePlan.Period> current = period.map(word -> PeriodOption.current(word, environment, say));
         OncePlan plan = new OncePlan(
                 names.get(0),
-                current.map(OncePlan.Period::key).orElseGet(key::orElseThrow),
+                current.map(now -> now.occurrence().key()).orElseGet(key::orElseThrow),
                 current,
                 attempts.orElse(Once.DEFAULT_ATTEMPTS));
         try {
@@ -119,35 +114,10 @@ final class OnceOptions {
             throw new BadOptionException("the locale cannot represent the key " + shown + ". Set LC_ALL=C.UTF-8");
         }
         literal.check(text);
-        String meant = PERIOD_WORDS.get(text.toLowerCase(Locale.ROOT).replaceFirst("^per[ -]", ""));
+        String meant = PeriodOption.WORDS.get(text.toLowerCase(Locale.ROOT).replaceFirst("^per[ -]", ""));
         if (meant != null) {
             literal.refuse(ONCE, shown + " would run the job once, and never again. Write --once-per " + meant);
         }
         literal.refuseVariables(ONCE, text);
-    }
-
-    private static CalendarPeriod period(String word) {
-        try {
-            return CalendarPeriod.parse(word);
-        } catch (IllegalArgumentException unknown) {
-            String meant = PERIOD_WORDS.get(word.toLowerCase(Locale.ROOT));
-            throw new BadOptionException(
-                    ONCE_PER, unknown.getMessage() + (meant == null ? "" : ". Write --once-per " + meant));
-        }
-    }
-
-    private static OncePlan.Period current(CalendarPeriod unit, Map<String, String> environment, Consumer<String> say) {
-        if (unit == CalendarPeriod.HOUR) {
-            return new OncePlan.Period(unit, ZonedDateTime.now(ZoneOffset.UTC));
-        }
-        ZonedDateTime now = HostCalendar.now(environment)
-                .orElseThrow(() -> new BadOptionException(
-                        ONCE_PER,
-                        "needs the program 'date' for the local time. Install it, or pass the key with --once"));
-        HostCalendar.missingZone(environment)
-                .filter(zone -> now.getOffset().equals(ZoneOffset.UTC))
-                .ifPresent(zone -> say.accept("WARNING: this host has no time zone " + LockWords.quoted(zone)
-                        + ", so --once-per uses UTC. Correct TZ, or install tzdata"));
-        return new OncePlan.Period(unit, now);
     }
 }

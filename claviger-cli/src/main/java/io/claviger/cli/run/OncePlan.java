@@ -2,12 +2,12 @@ package io.claviger.cli.run;
 
 import io.claviger.ClavigerException;
 import io.claviger.LockClient;
-import io.claviger.once.CalendarPeriod;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
+import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
-import java.time.Clock;
-import java.time.ZonedDateTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -16,11 +16,12 @@ import java.util.Optional;
  * @param period the source of the key; empty if the user has chosen the key
  */
 record OncePlan(String name, String key, Optional<Period> period, int attempts) {
-    /** The period of the calendar that contains the start of the command. */
-    record Period(CalendarPeriod unit, ZonedDateTime start) {
-        String key() {
-            return unit.keyAt(start);
-        }
+    /** The occurrence that the start of the command belongs to, and that start by the host's clock. */
+    record Period(Occurrence occurrence, Instant start) {}
+
+    /** Returns the time from the start until the next scheduled time; empty without a schedule. */
+    Optional<Duration> waitLimit() {
+        return period.flatMap(current -> current.occurrence().waitLimit(current.start()));
     }
 
     /**
@@ -29,11 +30,7 @@ record OncePlan(String name, String key, Optional<Period> period, int attempts) 
      * @throws UnsupportedOperationException if the backend has no records
      */
     Once of(LockClient client) {
-        return period.map(current -> client.oncePer(name, current.unit())
-                        .withClock(Clock.fixed(
-                                current.start().toInstant(), current.start().getZone()))
-                        .withCurrentKey()
-                        .withClock(Clock.systemUTC()))
+        return period.map(current -> Once.recurring(client, name, clock -> current.occurrence()))
                 .orElseGet(() -> client.once(name, key))
                 .withAttempts(attempts);
     }

@@ -55,7 +55,8 @@ final class RecordedAttempts implements Attempts {
     @Override
     public boolean begin(MultiLease leases, Holder.Check lasts) throws EndedException, InterruptedException {
         Lease lease = leases.leases().get(0);
-        CompletableFuture<Once.Turn> turn = plan.of(holder.client()).begin(lease);
+        CompletableFuture<Once.Turn> turn =
+                plan.of(holder.client()).withLog(this::log).begin(lease);
         Optional<Throwable> failure = await(turn, lease);
         if (failure.isPresent()) {
             endUnlessPassing(failure.get());
@@ -70,6 +71,13 @@ final class RecordedAttempts implements Attempts {
         }
         notStarted();
         return false;
+    }
+
+    /** Prints only warnings, because cron mails all output. */
+    private void log(System.Logger.Level level, String text) {
+        if (level == System.Logger.Level.WARNING) {
+            say.accept("WARNING: " + TerminalText.of(text));
+        }
     }
 
     private void endUnlessPassing(Throwable failure) throws EndedException {

@@ -33,7 +33,7 @@ import java.util.Optional;
             "  claviger run --one-of a,b gpus -- ./train.sh       CLAVIGER_SLOT is a or b",
             "",
             "Once per night, with this line in the crontab of every host:",
-            "  0 3 * * *  claviger run --once-per day nightly -- ./backup.sh",
+            "  0 3 * * *  claviger run --once-per '0 3 * * *' nightly -- ./backup.sh",
             ""
         },
         usage = "claviger run [options] NAME... -- COMMAND [ARGUMENT...]",
@@ -52,10 +52,10 @@ import java.util.Optional;
         },
         footer = {
             "Exit status: that of COMMAND, or 120 success not recorded, 121 no attempt left,",
-            "122 lock lost, 123 not granted, 125 no server, 126 COMMAND cannot be executed,",
-            "127 COMMAND not found."
+            "122 lock lost, 123 not granted, 124 stopped by --at-most, 125 no server,",
+            "126 COMMAND cannot be executed, 127 COMMAND not found."
         })
-@Heading("If the lock is lost")
+@Heading("If COMMAND hangs, or the lock is lost")
 public final class RunCommand extends CliCommand {
     private static final String SEPARATOR = "--";
 
@@ -67,6 +67,9 @@ public final class RunCommand extends CliCommand {
 
     @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
+
+    @Option(name = "--at-most", label = "2h", description = "stop COMMAND after this time (exit status 124)")
+    private Optional<Duration> atMost = Optional.empty();
 
     @Option(name = "--grace", label = "5s", description = "how long COMMAND may take to end, before it is killed")
     private Duration grace = Duration.ofSeconds(5);
@@ -83,6 +86,10 @@ public final class RunCommand extends CliCommand {
         List<String> command = command();
         List<String> names = names(command);
         Optional<OncePlan> plan = once.plan(names, locking, context.environment(), this::complain);
+        if (atMost.filter(Duration::isZero).isPresent()) {
+            throw new BadOptionException(
+                    "--at-most", "0 is too short. Leave it out to let the command run without a limit");
+        }
         ItemList.checkVariable(locking, context.environment());
         LockSelection locks = LockSelection.of(names, locking);
         LockSelection selection = plan.map(locks::forJob).orElse(locks);
@@ -173,8 +180,8 @@ public final class RunCommand extends CliCommand {
             throw refused;
         }
         holder.use(leases);
-        CommandSupervisor supervisor =
-                new CommandSupervisor(started, selection.quoted(), validity, grace, this::complain, holder.events());
+        CommandSupervisor supervisor = new CommandSupervisor(
+                started, selection.quoted(), validity, grace, atMost, this::complain, holder.events());
         int status = supervisor.await();
         if (supervisor.isLost()) {
             holder.giveBackLost(leases);

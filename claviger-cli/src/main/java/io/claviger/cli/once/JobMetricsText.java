@@ -1,0 +1,37 @@
+package io.claviger.cli.once;
+
+import io.claviger.once.JobMetric;
+import io.claviger.once.JobStatus;
+import java.io.PrintWriter;
+import java.util.List;
+
+/** Prints the metrics of jobs as a server has them, for the textfile collector of Prometheus's node exporter. */
+final class JobMetricsText {
+    private JobMetricsText() {}
+
+    /** @param missing the names without a run, which count as overdue */
+    static void print(PrintWriter out, List<JobStatus> jobs, List<String> missing) {
+        List<JobStatus> listed = JobMetric.listed(jobs);
+        for (JobMetric metric : JobMetric.values()) {
+            String name = header(out, metric.meter(), metric.description());
+            listed.forEach(job -> sample(out, name + label(job.name()), metric.of(job)));
+            missing.forEach(job -> sample(out, name + label(job), metric == JobMetric.OVERDUE ? 1 : 0));
+        }
+        sample(out, header(out, JobMetric.OMITTED, JobMetric.OMITTED_DESCRIPTION), jobs.size() - listed.size());
+    }
+
+    private static String header(PrintWriter out, String meter, String description) {
+        String name = meter.replace('.', '_');
+        out.print("# HELP " + name + " " + description + "\n# TYPE " + name + " gauge\n");
+        return name;
+    }
+
+    private static String label(String job) {
+        return "{" + JobMetric.LABEL + "=\""
+                + job.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n") + "\"}";
+    }
+
+    private static void sample(PrintWriter out, String series, double value) {
+        out.print(series + " " + value + "\n");
+    }
+}

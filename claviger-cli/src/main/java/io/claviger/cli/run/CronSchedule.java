@@ -1,0 +1,188 @@
+package io.claviger.cli.run;
+
+import com.cronutils.model.field.CronFieldName;
+import com.cronutils.model.field.constraint.FieldConstraintsBuilder;
+import com.cronutils.model.field.expression.Always;
+import com.cronutils.model.field.expression.And;
+import com.cronutils.model.field.expression.Between;
+import com.cronutils.model.field.expression.Every;
+import com.cronutils.model.field.expression.FieldExpression;
+import com.cronutils.model.field.expression.On;
+import com.cronutils.model.field.value.FieldValue;
+import com.cronutils.model.field.value.IntegerFieldValue;
+import com.cronutils.model.field.value.SpecialChar;
+import com.cronutils.parser.FieldParser;
+import io.claviger.cli.output.LockWords;
+import io.claviger.once.Timetable;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.BitSet;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * The five fields of a crontab, with the meaning that cron(8) gives them.
+ *
+ * <p>cron-utils parses the fields. Its {@code ExecutionTime} is not used, because it differs from cron: it drops a time
+ * that daylight saving skips, and its validation refuses {@code sun-thu} and a step of 60 minutes.
+ */
+final class CronSchedule {
+    static final String EXAMPLE = "'30 20 * * 1-5'";
+
+    /** Each date falls on each weekday within this time. */
+    private static final int SEARCHED_YEARS = 41;
+
+    private static final int MAX_LENGTH = 1_000;
+    private static final int SUNDAY = 7;
+
+    private enum Field {
+        MINUTE("minute", CronFieldName.MINUTE, 0, 59),
+        HOUR("hour", CronFieldName.HOUR, 0, 23),
+        DAY("day of the month", CronFieldName.DAY_OF_MONTH, 1, 31),
+        MONTH("month", CronFieldName.MONTH, 1, 12),
+        WEEKDAY("day of the week", CronFieldName.DAY_OF_WEEK, 0, SUNDAY);
+
+        private final String words;
+        private final CronFieldName kind;
+        private final int first;
+        private final int last;
+
+        Field(String words, CronFieldName kind, int first, int last) {
+            this.words = words;
+            this.kind = kind;
+            this.first = first;
+            this.last = last;
+        }
+
+        BitSet parse(String text) {
+            FieldParser parser = new FieldParser(
+                    FieldConstraintsBuilder.instance().forField(kind).createConstraintsInstance());
+            BitSet values = new BitSet();
+            try {
+                // The parser overlooks an empty part, and a second step.
+                require(!text.matches("(.*,)?/.*|.*[-,/](,.*)?|.*/[^,]*/.*"));
+                values(parser.parse(text.toUpperCase(Locale.ROOT))).forEach(values::set);
+                return values;
+            } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
+                throw new IllegalArgumentException(
+                        "has " + LockWords.quoted(text) + " as its " + words + ". Expected *, a number from " + first
+                                + " to " + last
+                                + ", a rising range such as 1-5, a step such as */2, or a list of these",
+                        wrong);
+            }
+        }
+
+        private IntStream values(FieldExpression expression) {
+            if (expression instanceof And list) {
+                return list.getExpressions().stream().flatMapToInt(this::values);
+            }
+            if (expression instanceof Every every) {
+                int step = every.getPeriod().getValue();
+                require(step > 0);
+                IntSummaryStatistics range = values(every.getExpression()).summaryStatistics();
+                int openEnd = this == WEEKDAY ? Math.max(range.getMin(), SUNDAY - 1) : last;
+                return IntStream.rangeClosed(
+                                range.getMin(), every.getExpression() instanceof On ? openEnd : range.getMax())
+                        .filter(value -> (value - range.getMin()) % step == 0);
+            }
+            if (expression instanceof Between range) {
+                require(number(range.getFrom()) <= number(range.getTo()));
+                return IntStream.rangeClosed(number(range.getFrom()), number(range.getTo()));
+            }
+            if (expression instanceof On single && single.getSpecialChar().getValue() == SpecialChar.NONE) {
+                return IntStream.of(number(single.getTime()));
+            }
+            require(expression instanceof Always);
+            return IntStream.rangeClosed(first, last);
+        }
+
+        private int number(FieldValue<?> value) {
+            int number = value instanceof IntegerFieldValue whole ? whole.getValue() : -1;
+            require(number >= first && number <= last);
+            return number;
+        }
+
+        private static void require(boolean condition) {
+            if (!condition) {
+                throw new IllegalArgumentException("cron does not accept this field");
+            }
+        }
+    }
+
+    private final String text;
+    private final BitSet minutesOfDay = new BitSet();
+    private final BitSet days;
+    private final BitSet months;
+    private final BitSet weekdays;
+    private final boolean needsBothDays;
+
+    private CronSchedule(String text, String[] fields) {
+        this.text = text;
+        BitSet minutes = Field.MINUTE.parse(fields[0]);
+        Field.HOUR.parse(fields[1]).stream()
+                .forEach(hour -> minutes.stream().forEach(minute -> minutesOfDay.set(60 * hour + minute)));
+        days = Field.DAY.parse(fields[2]);
+        months = Field.MONTH.parse(fields[3]);
+        // The parser reads "sun" as 7, also at the start of a range.
+        weekdays = Field.WEEKDAY.parse(fields[4].replace("sun-sun", "0").replaceAll("\\bsun(?=[-/])", "0"));
+        weekdays.set(SUNDAY, weekdays.get(0) || weekdays.get(SUNDAY));
+        // Cron looks only at the first character, so a step after a star counts as a star.
+        needsBothDays = fields[2].startsWith("*") || fields[4].startsWith("*");
+    }
+
+    /**
+     * Reads five fields, or a nickname such as {@code @daily}.
+     *
+     * @throws IllegalArgumentException with the rest of a sentence whose subject is the schedule
+     */
+    static CronSchedule parse(String typed) {
+        String text = Timetable.normalized(typed);
+        String[] fields = text.split(" ", -1);
+        if (text.length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("has more than " + MAX_LENGTH + " characters. Use ranges and steps");
+        }
+        if (text.startsWith("@")) {
+            throw new IllegalArgumentException(
+                    "is not a schedule. Expected @hourly, @daily, @weekly, @monthly, @yearly, or five fields");
+        }
+        if (fields[0].contains("tz=")) {
+            throw new IllegalArgumentException("begins with a time zone. Set the variable TZ instead");
+        }
+        if (fields.length != Field.values().length) {
+            throw new IllegalArgumentException("has " + fields.length + " fields. Expected five, as in " + EXAMPLE
+                    + ": minute, hour, day of the month, month and day of the week");
+        }
+        CronSchedule schedule = new CronSchedule(text, fields);
+        schedule.following(LocalDate.EPOCH.atStartOfDay());
+        return schedule;
+    }
+
+    /** Returns the times of this schedule in a zone. */
+    Timetable in(String zone, Function<Instant, ZoneOffset> offsets) {
+        return new Timetable(List.of(new Timetable.Line(text, this::following, offsets)), zone);
+    }
+
+    private LocalDateTime following(LocalDateTime time) {
+        int minute = minutesOfDay.nextSetBit(60 * time.getHour() + time.getMinute() + 1);
+        for (LocalDate day = time.toLocalDate();
+                day.getYear() <= time.getYear() + SEARCHED_YEARS;
+                day = day.plusDays(1)) {
+            if (minute >= 0 && matches(day)) {
+                return day.atStartOfDay().plusMinutes(minute);
+            }
+            minute = minutesOfDay.nextSetBit(0);
+        }
+        throw new IllegalArgumentException("never fires: its month does not have that day of the month");
+    }
+
+    private boolean matches(LocalDate date) {
+        boolean day = days.get(date.getDayOfMonth());
+        boolean weekday = weekdays.get(date.getDayOfWeek().getValue());
+        return months.get(date.getMonthValue()) && (needsBothDays ? day && weekday : day || weekday);
+    }
+}

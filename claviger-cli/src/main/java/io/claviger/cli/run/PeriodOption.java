@@ -1,0 +1,133 @@
+package io.claviger.cli.run;
+
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.output.LockWords;
+import io.claviger.cli.process.HostCalendar;
+import io.claviger.cli.process.HostZone;
+import io.claviger.internal.StrayCharacters;
+import io.claviger.once.CalendarPeriod;
+import io.claviger.once.Occurrence;
+import io.claviger.once.Timetable;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+
+/** Reads the value of {@code --once-per}, and finds the occurrence that the start of the command belongs to. */
+final class PeriodOption {
+    static final String NAME = "--once-per";
+
+    /** The words that users type for a period. */
+    static final Map<String, String> WORDS = Map.of(
+            "hour", "hour", "hourly", "hour", "day", "day", "daily", "day", "week", "week", "weekly", "week", "month",
+            "month", "monthly", "month");
+
+    private PeriodOption() {}
+
+    /** Returns whether a text is meant as a schedule, even a wrong one. */
+    private static boolean isSchedule(String text) {
+        return text.startsWith("@") || Timetable.normalized(text).contains(" ");
+    }
+
+    /** Refuses a schedule that the shell has split: its other fields, or the files that match them, are now names. */
+    static void checkQuoted(String text, List<String> names) {
+        if (names.size() > 4 && !WORDS.containsKey(text.toLowerCase(Locale.ROOT))) {
+            throw new BadOptionException(
+                    NAME,
+                    "needs its schedule in quotes, as in " + NAME + " " + CronSchedule.EXAMPLE
+                            + ". Without them, the shell splits it, and replaces each * by file names");
+        }
+    }
+
+    /**
+     * Returns the current occurrence.
+     *
+     * @param say prints a warning
+     * @throws BadOptionException if the value or the time zone is wrong
+     */
+    static OncePlan.Period current(String text, Map<String, String> environment, Consumer<String> say) {
+        if (!isSchedule(text)) {
+            return ofCalendar(period(text), environment, say);
+        }
+        try {
+            return ofSchedule(CronSchedule.parse(text), environment);
+        } catch (IllegalArgumentException | UnsupportedOperationException wrong) {
+            throw new BadOptionException(NAME, StrayCharacters.quoted(text) + " " + wrong.getMessage());
+        }
+    }
+
+    private static OncePlan.Period ofSchedule(CronSchedule schedule, Map<String, String> environment) {
+        ZonedDateTime now = now(environment);
+        missingZone(now, environment).ifPresent(zone -> {
+            throw new BadOptionException("TZ names the time zone " + zone
+                    + ", which this host does not have. Correct TZ, or install tzdata");
+        });
+        HostZone zone = new HostZone(environment);
+        return new OncePlan.Period(schedule.in(zone.name(), zone::offsetAt).at(now.toInstant()), now.toInstant());
+    }
+
+    private static OncePlan.Period ofCalendar(
+            CalendarPeriod unit, Map<String, String> environment, Consumer<String> say) {
+        if (unit == CalendarPeriod.HOUR) {
+            Instant now = Instant.now();
+            return new OncePlan.Period(Occurrence.of(unit, now.atZone(ZoneOffset.UTC)), now);
+        }
+        ZonedDateTime now = now(environment);
+        Optional<String> missing = missingZone(now, environment);
+        missing.ifPresent(zone -> say.accept("WARNING: this host has no time zone " + zone
+                + ", so --once-per uses UTC. Correct TZ, or install tzdata"));
+        HostZone zone = new HostZone(environment);
+        Occurrence period = Occurrence.of(unit, now);
+        UnaryOperator<Instant> inZone = time -> sameLocalTime(time.atZone(now.getZone()), zone);
+        return new OncePlan.Period(
+                new Occurrence(
+                        period.key(),
+                        period.schedule(),
+                        missing.isPresent() ? "UTC" : zone.name(),
+                        inZone.apply(period.start()),
+                        inZone.apply(period.next()),
+                        inZone.apply(period.due()),
+                        period.retention()),
+                now.toInstant());
+    }
+
+    /** Corrects a midnight for daylight saving. That serves only the check, so the job also runs without it. */
+    private static Instant sameLocalTime(ZonedDateTime time, HostZone zone) {
+        try {
+            return time.toLocalDateTime().toInstant(zone.offsetAt(time.toInstant()));
+        } catch (UnsupportedOperationException unknown) {
+            return time.toInstant();
+        }
+    }
+
+    private static CalendarPeriod period(String word) {
+        try {
+            return CalendarPeriod.parse(word);
+        } catch (IllegalArgumentException unknown) {
+            String meant = WORDS.get(word.toLowerCase(Locale.ROOT));
+            throw new BadOptionException(
+                    NAME,
+                    unknown.getMessage()
+                            + (meant == null
+                                    ? ", or a schedule in quotes such as " + CronSchedule.EXAMPLE
+                                    : ". Write --once-per " + meant));
+        }
+    }
+
+    private static ZonedDateTime now(Map<String, String> environment) {
+        return HostCalendar.now(environment)
+                .orElseThrow(() -> new BadOptionException(
+                        NAME, "needs the program 'date' for the local time. Install it, or pass the key with --once"));
+    }
+
+    private static Optional<String> missingZone(ZonedDateTime now, Map<String, String> environment) {
+        return HostCalendar.missingZone(environment)
+                .filter(zone -> now.getOffset().equals(ZoneOffset.UTC) && !zone.equals("Etc/UTC"))
+                .map(LockWords::quoted);
+    }
+}

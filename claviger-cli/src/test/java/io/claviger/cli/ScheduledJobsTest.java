@@ -1,0 +1,111 @@
+package io.claviger.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.LockClient;
+import io.claviger.cli.command.Connection;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code --once-per} with a schedule, {@code --at-most} and {@code once check} with locks in this JVM. */
+class ScheduledJobsTest {
+    /** Its key does not change during a test. */
+    private static final String RARE = "0 0 29 2 *";
+
+    private final String url = "local:" + UUID.randomUUID();
+    private final LockClient others = LockClient.connect(url);
+    private final Connection.Opener opener = connection -> LockClient.connect(url);
+
+    @AfterEach
+    void close() {
+        others.close();
+    }
+
+    private String claviger(int status, String... words) throws Exception {
+        return inZone("UTC", status, words);
+    }
+
+    private String inZone(String zone, int status, String... words) throws Exception {
+        InJvm command = InJvm.start(opener, Map.of("TZ", zone), words);
+        assertThat(command.status()).as(command.err()).isEqualTo(status);
+        return command.out() + command.err();
+    }
+
+    @Test
+    void O9_aScheduleRunsOnce_andAnotherZoneWarns() throws Exception {
+        assertThat(claviger(0, "run", "--once-per", RARE, "job", "--", "true")).isEmpty();
+        assertThat(inZone("Etc/UTC", 0, "run", "--once-per", "\"0\t0  29 2 *\"\r", "job", "--", "false"))
+                .isEmpty();
+        assertThat(inZone("JST-9", 0, "run", "--once-per", RARE, "job", "--", "true"))
+                .contains("WARNING", "in JST-9 here");
+    }
+
+    @Test
+    void wrongInputIsRefusedBeforeTheLockIsTaken() throws Exception {
+        others.lock("job").acquire();
+        assertThat(claviger(2, "run --once-per 30 20 a.txt b.txt a.txt b.txt 1-5 job -- true".split(" ")))
+                .contains("in quotes", "file names");
+        assertThat(claviger(2, "run --once-per * * * * * job -- true".split(" ")))
+                .contains("in quotes");
+        assertThat(claviger(2, "run", "--once-per", "0 24 * * *", "job", "--", "true"))
+                .contains("--once-per", "'24' as its hour");
+        assertThat(inZone("Europe/Berln", 2, "run", "--once-per", "@daily", "job", "--", "true"))
+                .contains("TZ", "Berln");
+        assertThat(claviger(2, "run", "--at-most", "0", "job", "--", "true")).contains("--at-most");
+        assertThat(claviger(2, "once", "forget", "job")).contains("KEY is missing");
+        assertThat(claviger(2, "once", "forget", "job", "v1", "--all")).contains("--all cannot");
+    }
+
+    @Test
+    void O10_aHungJobIsStopped_andTheNextHostTakesOver() throws Exception {
+        assertThat(claviger(
+                        124,
+                        "run",
+                        "--at-most",
+                        "100ms",
+                        "--grace",
+                        "100ms",
+                        "--once",
+                        "v1",
+                        "job",
+                        "--",
+                        "sh",
+                        "-c",
+                        "trap '' TERM; sleep 600"))
+                .contains("--at-most 100ms");
+        assertThat(claviger(1, "once", "check", "job")).contains("1 of 3 attempts failed", "with status 124");
+        claviger(0, "run", "--at-most", "1h", "--once", "v1", "job", "--", "sh", "-c", "[ $CLAVIGER_ATTEMPT = 2 ]");
+        claviger(124, "run", "--at-most", "100ms", "a", "b", "--", "sh", "-c", "trap 'exit 0' TERM; sleep 600 & wait");
+    }
+
+    @Test
+    void O11_theCheckEndsWithZeroOnlyIfItFindsJobsAndAllAreHealthy() throws Exception {
+        assertThat(claviger(1, "once", "check")).contains("no periodic job");
+        claviger(0, "run", "--once-per", RARE, "poll", "--", "true");
+        Instant past = Instant.parse("2020-03-27T18:30:00Z");
+        Clock then = Clock.fixed(past, ZoneOffset.UTC);
+        others.once("export", "v1").withClock(then).run(attempt -> {});
+        assertThat(claviger(0, "once", "check", "--within", "1h"))
+                .containsPattern("poll +ok")
+                .doesNotContain("export");
+        claviger(0, "once", "check", "export");
+        assertThat(claviger(1, "once", "check", "--within", "26h", "export")).contains("overdue", "no success within");
+        assertThat(claviger(1, "once", "check", "poll", "pol")).containsPattern("pol +missing");
+        String name = "a\"b\\\nc";
+        others.onceAt(name, past, past.plus(Duration.ofDays(3))).withClock(then).run(attempt -> {});
+        assertThat(claviger(1, "once", "check"))
+                .contains("overdue  2020-03-27 18:30  no run since it was due at 2020-03-30 18:30 UTC")
+                .hasLineCount(3);
+        assertThat(claviger(1, "once", "check", "--json")).containsPattern("\"due\": ?\"2020-03-30T18:35:00Z\"");
+        assertThat(claviger(1, "once", "check", "--prometheus"))
+                .contains("claviger_job_overdue{name=\"a\\\"b\\\\\\nc\"} 1", "claviger_job_overdue{name=\"poll\"} 0");
+        claviger(0, "once", "forget", name, "--all");
+        claviger(0, "once", "check");
+    }
+}
