@@ -4,6 +4,7 @@ import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.Once;
 import io.claviger.spi.Callbacks;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +54,20 @@ final class JobCall {
     JobCall(Once job, JobResult result) {
         this.job = job;
         this.result = result;
+    }
+
+    /** Passes a message of a job to Spring's logging. */
+    static void log(System.Logger.Level level, String text) {
+        if (level == System.Logger.Level.WARNING) {
+            LOG.warn(text);
+        } else {
+            LOG.debug(text);
+        }
+    }
+
+    /** Returns the time until the next scheduled run; empty without a schedule. */
+    Optional<Duration> waitLimit() {
+        return job.waitLimit();
     }
 
     /**

@@ -3,26 +3,24 @@ package io.claviger.spring;
 import io.claviger.LockClient;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.once.CalendarPeriod;
+import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import java.lang.reflect.Method;
 import java.time.Clock;
-import java.time.ZoneId;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.annotation.Schedules;
-import org.springframework.util.StringUtils;
 
 /** The settings that make a locked method a run-once job, checked when the application starts. */
 final class JobSettings {
     /** The default of {@link Locked#once} and {@link Locked#oncePer}. It is not empty, because an empty key is refused. */
     static final String UNSET = "<unset>";
+
+    private static final String SCHEDULE = "schedule";
 
     /** Finds the job of a call. */
     private interface Jobs {
@@ -68,7 +66,7 @@ final class JobSettings {
         }
         Jobs jobs = hasKey
                 ? perKey(placeholders.apply(settings.once()), method, beans)
-                : perPeriod(placeholders.apply(settings.oncePer()), scheduledZone(method, placeholders), beans);
+                : perPeriod(placeholders.apply(settings.oncePer()), method, placeholders, beans);
         return Optional.of(new JobSettings(jobs, settings.attempts(), new JobResult(method)));
     }
 
@@ -84,37 +82,36 @@ final class JobSettings {
         return (client, name, arguments) -> client.once(name, key.of(arguments));
     }
 
-    private static Jobs perPeriod(String text, Optional<ZoneId> zone, BeanFactory beans) {
-        CalendarPeriod period = CalendarPeriod.parse(StrayCharacters.remove(text));
-        return (client, name, arguments) -> {
-            Clock time = beans.getBeanProvider(Clock.class).getIfUnique(Clock::systemUTC);
-            return client.oncePer(name, period).withClock(time.withZone(zone.orElseGet(ZoneId::systemDefault)));
-        };
+    private static Jobs perPeriod(String text, Method method, UnaryOperator<String> placeholders, BeanFactory beans) {
+        Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(text))
+                .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
+                .map(JobSettings::period);
+        MethodSchedule schedule = new MethodSchedule(method, placeholders, beans, period.isEmpty());
+        Function<Clock, Occurrence> current =
+                period.isPresent() ? clock -> schedule.period(period.get(), clock) : schedule::scheduledTime;
+        return (client, name, arguments) ->
+                Once.recurring(client, name, current).withClock(schedule.clock());
     }
 
-    /** Returns the zone of the method's schedule. In another zone, two daily starts could fall on the same day. */
-    private static Optional<ZoneId> scheduledZone(Method method, UnaryOperator<String> placeholders) {
-        List<ZoneId> zones =
-                AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class).stream()
-                        .map(schedule -> placeholders.apply(schedule.zone()))
-                        .filter(StringUtils::hasText)
-                        .map(zone -> StringUtils.parseTimeZoneString(zone).toZoneId())
-                        .distinct()
-                        .toList();
-        if (zones.size() > 1) {
-            throw new IllegalArgumentException("'oncePer' needs one time zone, but @Scheduled has " + zones);
+    private static CalendarPeriod period(String word) {
+        try {
+            return CalendarPeriod.parse(word);
+        } catch (IllegalArgumentException unknown) {
+            throw new IllegalArgumentException(
+                    unknown.getMessage() + " in 'oncePer', or \"schedule\" for the times of @Scheduled(cron)", unknown);
         }
-        return zones.stream().findFirst();
     }
 
     /**
      * Returns the source of the runs of a call. Each run reads the calendar anew, because {@code @Scheduled} calls a
      * reactive method only once, and then subscribes to its result at each start.
      *
+     * @param watched whether the job must run in each of its periods
      * @throws IllegalArgumentException if the key is not allowed
      */
-    Supplier<JobCall> calls(LockClient client, String name, @Nullable Object[] arguments) {
-        Once job = jobs.of(client, name, arguments).withAttempts(attempts);
+    Supplier<JobCall> calls(LockClient client, String name, boolean watched, @Nullable Object[] arguments) {
+        Once counted = jobs.of(client, name, arguments).withAttempts(attempts).withLog(JobCall::log);
+        Once job = watched ? counted : counted.unwatched();
         return () -> new JobCall(job.withCurrentKey(), result);
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.spi.Callbacks;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -21,10 +22,11 @@ final class LeaseTurns {
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
     /**
-     * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout of
-     * the method has passed. Cancelling the future withdraws the request.
+     * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout
+     * has passed. Cancelling the future withdraws the request.
      */
-    CompletableFuture<Optional<SharedLease>> take(LockedMethod method, DistributedLock lock) {
+    CompletableFuture<Optional<SharedLease>> take(
+            LockedMethod method, DistributedLock lock, Optional<Duration> maxWait) {
         CompletableFuture<Optional<SharedLease>> turn = new CompletableFuture<>();
         Waiter waiter = new Waiter(method, turn, new CompletableFuture<>());
         waiters.add(waiter);
@@ -35,7 +37,7 @@ final class LeaseTurns {
         serve(waiter);
         if (!turn.isDone()) {
             try {
-                request(waiter, lock);
+                request(waiter, lock, maxWait);
             } catch (RuntimeException refused) {
                 turn.completeExceptionally(refused);
             }
@@ -43,11 +45,10 @@ final class LeaseTurns {
         return turn;
     }
 
-    private static void request(Waiter waiter, DistributedLock lock) {
+    private static void request(Waiter waiter, DistributedLock lock, Optional<Duration> maxWait) {
         CompletableFuture<?> request;
-        if (waiter.method.maxWait().isPresent()) {
-            CompletableFuture<Optional<Lease>> limited =
-                    lock.acquireAsync(waiter.method.maxWait().get());
+        if (maxWait.isPresent()) {
+            CompletableFuture<Optional<Lease>> limited = lock.acquireAsync(maxWait.get());
             limited.thenAccept(lease -> answer(waiter, lease));
             request = limited;
         } else {

@@ -87,6 +87,11 @@ final class LockName {
         }
     }
 
+    /** Returns whether the name has no expression. */
+    boolean isConstant() {
+        return parts.stream().noneMatch(SpelExpression.class::isInstance);
+    }
+
     /** Makes {@code 'order/' + #ids} follow the rules of {@link NameText}, in the formats of SpEL. */
     private static TypeConverter converter() {
         DefaultConversionService service = new DefaultConversionService();

@@ -74,6 +74,12 @@ public @interface Locked {
     String atLeast() default "";
 
     /**
+     * The time limit of the work from the grant, such as {@code 2h}; see {@link LockOptions#atMost()}. It acts like a loss,
+     * but the lock stays taken until the work has ended. A call that shares the lock of its caller has the caller's limit.
+     */
+    String atMost() default "";
+
+    /**
      * The key of a job that succeeds once, such as <code>{#invoice.id}</code>. It has the syntax of {@link #value}.
      *
      * <p>A call gets the lock, and runs the method unless the job has succeeded with this name and key. The success is
@@ -92,6 +98,12 @@ public @interface Locked {
      * The period in which a job succeeds once: {@code hour}, {@code day}, {@code week} or {@code month}. It works like
      * {@link #once}, with the period of the call as its key. The time zone is that of {@code @Scheduled}, or else that
      * of the host.
+     *
+     * <p>With {@code schedule}, the job succeeds once for each time of the method's {@code @Scheduled(cron)}. A call
+     * belongs to the latest such time, or to the next one if that is up to 5 s away. It waits until the following time at
+     * most, and then gets a {@link LockBusyException}.
+     *
+     * <p>Checks and metrics expect a run in each period, unless the name of the lock has an expression.
      */
     String oncePer() default JobSettings.UNSET;
 

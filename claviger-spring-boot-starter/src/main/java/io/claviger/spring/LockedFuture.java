@@ -34,9 +34,11 @@ final class LockedFuture {
         boolean fits = type.isInstance(result);
         Lease lease = shared.lease();
         Runnable stopListening = shared.onLost(reason -> {
-            LeaseLostException lost = new LeaseLostException(lease.name(), reason);
-            // The failure tells the work to stop, but hides its end. A revocation waits for that end.
-            if (reason != LossReason.REVOKED || !fits) {
+            LeaseLostException lost = lossOr(lease, null) instanceof LeaseLostException known
+                    ? known
+                    : new LeaseLostException(lease.name(), reason);
+            // The failure tells the work to stop, but hides its end. A revocation and a time limit wait for that end.
+            if (!lost.isTimeLimit() && (reason != LossReason.REVOKED || !fits)) {
                 Callbacks.runHere(() -> work.toCompletableFuture().completeExceptionally(lost));
             }
             result.completeExceptionally(lost);

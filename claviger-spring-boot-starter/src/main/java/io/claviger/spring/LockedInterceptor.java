@@ -57,8 +57,8 @@ final class LockedInterceptor implements MethodInterceptor {
         DistributedLock lock = request.lock();
         Optional<JobCall> job = request.newJob();
         Optional<SharedLease> ofThread = ThreadLocks.share(lock.name(), method.mode(), method::isCoveredBy);
-        Optional<SharedLease> held =
-                ofThread.or(() -> acquire(lock, method.maxWait()).map(lease -> new SharedLease(lease, method.mode())));
+        Optional<SharedLease> held = ofThread.or(
+                () -> acquire(lock, method.maxWait(job)).map(lease -> new SharedLease(lease, method.mode())));
         if (held.isEmpty()) {
             Object skipped = method.notGranted(lock.name());
             return job.isPresent() ? job.get().earlierResult() : skipped;

@@ -10,11 +10,13 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.MethodParameter;
@@ -131,7 +133,8 @@ final class LockedMethod {
 
     private LockOptions options() {
         LockOptions held = duration(settings.lease()).map(LockOptions::lease).orElse(LockOptions.DEFAULT);
-        return duration(settings.atLeast()).map(held::withAtLeast).orElse(held);
+        LockOptions kept = duration(settings.atLeast()).map(held::withAtLeast).orElse(held);
+        return duration(settings.atMost()).map(kept::withAtMost).orElse(kept);
     }
 
     private Optional<Duration> duration(String text) {
@@ -161,8 +164,9 @@ final class LockedMethod {
     }
 
     /** Returns how long a call waits; empty if there is no limit. */
-    Optional<Duration> maxWait() {
-        return maxWait;
+    Optional<Duration> maxWait(Optional<JobCall> call) {
+        return Stream.concat(maxWait.stream(), call.flatMap(JobCall::waitLimit).stream())
+                .min(Comparator.naturalOrder());
     }
 
     boolean isJob() {
@@ -177,7 +181,8 @@ final class LockedMethod {
     LockRequest call(LockClient client, @Nullable Object[] arguments) {
         try {
             DistributedLock lock = lock(client, name.of(arguments));
-            return new LockRequest(this, lock, job.map(once -> once.calls(client, lock.name(), arguments)));
+            return new LockRequest(
+                    this, lock, job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments)));
         } catch (IllegalArgumentException failed) {
             throw new IllegalArgumentException(place() + ": " + failed.getMessage(), failed);
         }

@@ -126,7 +126,7 @@ final class ReactiveLock {
     }
 
     private void take(LeaseTurns turns, CompletableFuture<Optional<SharedLease>> granted) {
-        CompletableFuture<Optional<SharedLease>> turn = turns.take(method, lock);
+        CompletableFuture<Optional<SharedLease>> turn = turns.take(method, lock, method.maxWait(job));
         CompletableFuture<Optional<SharedLease>> ready = turn.thenCompose(this::beginJob);
         work.whenEnded().thenRun(() -> {
             turn.cancel(true);

@@ -55,6 +55,34 @@ class RefusedJobsTest {
         @Locked(value = "a", oncePer = "${period:}")
         void emptyPeriod();
 
+        @Says("needs @Scheduled(cron")
+        @Locked(value = "a", oncePer = "schedule")
+        void noSchedule();
+
+        @Says("needs @Scheduled(cron")
+        @Locked(value = "a", oncePer = "schedule")
+        @Scheduled(fixedRate = 1000)
+        void fixedRate();
+
+        @Says("'cron' of @Scheduled is wrong")
+        @Locked(value = "a", oncePer = "schedule")
+        @Scheduled(cron = "0 3 * * *")
+        void fiveFields();
+
+        @Says("never fires")
+        @Locked(value = "a", oncePer = "schedule")
+        @Scheduled(cron = "0 0 0 30 2 *")
+        void impossibleDay();
+
+        @Says("'zone' of @Scheduled")
+        @Locked(value = "a", oncePer = "schedule")
+        @Scheduled(cron = "@daily", zone = "Berlin")
+        void unknownZone();
+
+        @Says("'atMost'")
+        @Locked(value = "a", atMost = "0s")
+        void noTime();
+
         @Says("needs one time zone")
         @Locked(value = "a", oncePer = "day")
         @Scheduled(cron = "@daily", zone = "Asia/Tokyo")

@@ -1,0 +1,206 @@
+package io.claviger.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.LockClient;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobRuns;
+import io.claviger.once.Occurrence;
+import io.claviger.test.TestLocks;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+import reactor.core.publisher.Mono;
+
+/** Tests the keys of scheduled methods and their time limits, with a clock that the test sets. */
+class ScheduleTest {
+    @RegisterExtension
+    final TestLocks locks = new TestLocks();
+
+    private final LockClient client = locks.client();
+    private final AnnotationConfigApplicationContext context = LockedBeans.start(client, Jobs.class, Beans.class);
+    private final Jobs jobs = context.getBean(Jobs.class);
+    private final Beans beans = context.getBean(Beans.class);
+
+    static class Beans {
+        volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
+
+        @Bean
+        Clock clock() {
+            return ((java.time.InstantSource) () -> now).withZone(ZoneOffset.UTC);
+        }
+
+        @Bean
+        ThreadPoolTaskScheduler taskScheduler() {
+            ThreadPoolTaskScheduler scheduler = new ThreadPoolTaskScheduler();
+            scheduler.setClock(Clock.system(ZoneId.of("Asia/Tokyo")));
+            return scheduler;
+        }
+    }
+
+    static class Jobs {
+        @Scheduled(cron = "0 0 0 * * MON-FRI", zone = "UTC")
+        @Locked(value = "job", oncePer = "day")
+        public void weekdays() {}
+
+        @Scheduled(cron = "#{'0 30 2' + ' * * ?'}", zone = "Europe/Berlin")
+        @Locked(value = "job", oncePer = "schedule")
+        public void nightly() {}
+
+        @Scheduled(cron = "0 0 9 L * *")
+        @Scheduled(cron = "@monthly")
+        @Scheduled(cron = "-")
+        @Locked(value = "job", oncePer = "schedule")
+        public void twice() {}
+
+        @Scheduled(cron = "*/4 * * * * *")
+        @Locked(value = "job", oncePer = "schedule")
+        public Mono<String> often() {
+            return Mono.just("done");
+        }
+
+        @Locked(value = "report/{#id}", oncePer = "day")
+        public void report(int id) {}
+
+        @Locked(value = "job", once = "v1", atMost = "4m")
+        public void blocking(Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "job", once = "v1", atMost = "4m")
+        public CompletableFuture<String> future(CompletableFuture<String> work) {
+            return work;
+        }
+
+        @Locked(value = "job", once = "v1", atMost = "4m")
+        public Mono<Void> reactive(Runnable work) {
+            return Mono.fromRunnable(work);
+        }
+    }
+
+    @AfterEach
+    void close() {
+        context.close();
+    }
+
+    /** Calls a job at each time, and returns the keys of its runs. */
+    private List<String> keys(Runnable job, String... times) {
+        for (String time : times) {
+            beans.now = Instant.parse(time);
+            job.run();
+        }
+        return JobRuns.of(client).last("job", 9).stream()
+                .map(JobRun::key)
+                .sorted()
+                .toList();
+    }
+
+    @Test
+    void O5_aCallJustBeforeMidnightHasTheNewDay_andNoRunIsDueAtTheWeekend() {
+        assertThat(keys(jobs::weekdays, "2026-03-26T00:00:00Z", "2026-03-26T23:59:59.7Z", "2026-03-27T23:59:59.7Z"))
+                .containsExactly("2026-03-26", "2026-03-27");
+        assertThat(JobRuns.of(client).check(beans.now).get(0).occurrence().map(Occurrence::due))
+                .contains(Instant.parse("2026-03-31T00:00:00Z"));
+    }
+
+    @Test
+    void O7_earlyLateAndRepeatedCallsShareTheirScheduledTime() {
+        assertThat(keys(
+                        jobs::nightly,
+                        "2026-10-25T00:29:59.7Z",
+                        "2026-10-25T01:30:00Z",
+                        "2026-10-26T01:00:00Z",
+                        "2026-10-26T01:30:00Z"))
+                .containsExactly("2026-10-25T00:30Z", "2026-10-26T01:30Z");
+        assertThat(JobRuns.of(client).check(beans.now).get(0).occurrence().map(Occurrence::schedule))
+                .contains("30 2 * * *");
+    }
+
+    @Test
+    void O7_allSchedulesOfAMethodCount_inTheZoneOfTheScheduler() {
+        assertThat(keys(jobs::twice, "2026-02-28T00:00:00Z", "2026-02-28T15:00:00Z"))
+                .containsExactly("2026-02-28T00:00Z", "2026-02-28T15:00Z");
+    }
+
+    @Test
+    void O7_withShortGapsACallBelongsToTheNearestTime() {
+        assertThat(keys(
+                        jobs.often()::block,
+                        "2026-01-01T00:00:01.9Z",
+                        "2026-01-01T00:00:02.1Z",
+                        "2026-01-01T00:00:05Z"))
+                .containsExactlyInAnyOrder("2026-01-01T00:00Z", "2026-01-01T00:00:04Z");
+    }
+
+    @Test
+    void O8_aCallGivesUpAtTheNextScheduledTime() throws InterruptedException {
+        client.lock("job").acquire();
+        CompletableFuture<?> waiting = jobs.often().toFuture();
+        locks.advance(Duration.ofSeconds(3));
+        assertThat(waiting).isNotDone();
+        locks.advance(Duration.ofSeconds(2));
+        assertThatThrownBy(waiting::join).hasCauseInstanceOf(LockBusyException.class);
+    }
+
+    @Test
+    void O11_aNameWithAnExpressionIsNotWatched() {
+        jobs.report(7);
+        assertThat(JobRuns.of(client).check(beans.now)).isEmpty();
+        assertThat(JobRuns.of(client).check("report/7", beans.now)).isPresent();
+    }
+
+    @Test
+    void O10_theLimitInterruptsAMethod() throws InterruptedException {
+        assertThatThrownBy(() -> jobs.blocking(() -> {
+                    assertThatThrownBy(() -> {
+                                locks.advance(Duration.ofMinutes(5));
+                                new CountDownLatch(1).await();
+                            })
+                            .isInstanceOf(InterruptedException.class);
+                    assertThat(client.holders("job")).hasSize(1);
+                }))
+                .hasMessageContaining("time limit of 4m");
+        assertFailed();
+    }
+
+    @Test
+    void O10_theLimitFailsAFuture_whoseLockStaysUntilItsWorkEnds() throws InterruptedException {
+        CompletableFuture<String> work = new CompletableFuture<>();
+        CompletableFuture<String> result = jobs.future(work);
+        locks.advance(Duration.ofMinutes(5));
+        assertThatThrownBy(result::join).hasMessageContaining("time limit of 4m");
+        assertThat(client.holders("job")).hasSize(1);
+        assertThat(work.complete("too late")).isTrue();
+        assertFailed();
+    }
+
+    @Test
+    void O10_theLimitFailsAMono_whoseLockStaysUntilItsWorkEnds() throws InterruptedException {
+        CompletableFuture<Integer> holders = new CompletableFuture<>();
+        Mono<Void> call = jobs.reactive(() -> {
+            locks.advance(Duration.ofMinutes(5));
+            holders.complete(client.holders("job").size());
+        });
+        assertThatThrownBy(call::block).hasMessageContaining("time limit of 4m");
+        assertThat(holders.join()).isOne();
+        assertFailed();
+    }
+
+    private void assertFailed() throws InterruptedException {
+        client.lock("job").acquire();
+        assertThat(JobRuns.of(client).get("job", "v1").map(JobRun::state)).contains(JobRun.State.FAILED);
+    }
+}
