@@ -60,3 +60,9 @@ def test_A5_a_limit_is_never_busy(connect):
             with pytest.raises(claviger.RejectedError) as refused:
                 call()
             assert (refused.value.code, refused.value.maybe_applied) == ("limit_reached", False)
+
+
+def test_O13_the_role_lock_is_enough_for_the_summary_of_a_job(connect):
+    with connect("worker") as client:
+        client.once_per("jobs/daily", "day").run(lambda _: None)
+        assert "succeeded" in client.records.get(".claviger/once/jobs/daily/ ").text

@@ -7,7 +7,7 @@ import ssl
 from collections.abc import Callable, Iterable, Sequence
 from typing import Literal
 
-from . import _arguments, _background, _mistakes, _runs, _settings
+from . import _arguments, _background, _mistakes, _occurrences, _settings
 from ._arguments import MAX_NAME_LENGTH, Duration
 from ._lease import Lease, check_callback
 from ._lock import Lock
@@ -81,6 +81,7 @@ class Client:
         timeout: Duration | None = None,
         ttl: Duration = DEFAULT_TTL,
         at_least: Duration = 0,
+        at_most: Duration | None = None,
         capacity: int | None = None,
         permits: int | None = None,
         mode: Literal["read", "write"] | None = None,
@@ -92,12 +93,13 @@ class Client:
         timeout: how long to wait before LockBusyError. 0 is a single try, and None has no limit.
         ttl: how long the lock stays taken after its last renewal, from 1 s to 7 days.
         at_least: how long the lock stays taken after its grant, even if it is released earlier.
+        at_most: the time limit of the work. The holder then sees a loss, but the lock stays until it is released.
         capacity, permits: the permits of a semaphore, and the number to take, by default 1.
         mode: the side of a reader-writer lock.
         actor: the name of the job. The server refuses a request that would deadlock with other named jobs.
         on_lost: a callback, as for `Lease.on_lost`.
         """
-        terms = _terms(name, ttl, at_least, actor, on_lost, _kind(capacity, permits, mode))
+        terms = _terms(name, ttl, at_least, at_most, actor, on_lost, _kind(capacity, permits, mode))
         return Lock(self._shares, terms, _arguments.timeout(timeout), on_lost)
 
     def pool(
@@ -108,6 +110,7 @@ class Client:
         timeout: Duration | None = None,
         ttl: Duration = DEFAULT_TTL,
         at_least: Duration = 0,
+        at_most: Duration | None = None,
         actor: str | None = None,
         on_lost: Callable[[PoolLease], object] | None = None,
     ) -> Pool:
@@ -115,7 +118,7 @@ class Client:
 
         While the pool is in use, all callers must name the same items. The other arguments are those of `lock`.
         """
-        terms = _terms(name, ttl, at_least, actor, on_lost, {})
+        terms = _terms(name, ttl, at_least, at_most, actor, on_lost, {})
         return Pool(self._shares, terms, _arguments.timeout(timeout), on_lost, items)
 
     def once(
@@ -126,13 +129,14 @@ class Client:
         attempts: int = DEFAULT_ATTEMPTS,
         timeout: Duration | None = None,
         ttl: Duration = DEFAULT_TTL,
+        at_most: Duration | None = None,
     ) -> Once:
         """Describes a job that succeeds once for a key, such as a version. All callers share the attempts.
 
-        `timeout` and `ttl` are those of the job's lock, which has the job's name.
+        `timeout`, `ttl` and `at_most` are those of the job's lock, which has the job's name.
         """
         key = _arguments.text("key", key, MAX_NAME_LENGTH)
-        job = Once(self.lock(name, timeout=timeout, ttl=ttl), self._shares, lambda: key, None, attempts)
+        job = Once(self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most), self._shares, lambda: key, attempts)
         _mistakes.check_key(name, key)
         return job
 
@@ -145,21 +149,48 @@ class Client:
         attempts: int = DEFAULT_ATTEMPTS,
         timeout: Duration | None = None,
         ttl: Duration = DEFAULT_TTL,
+        at_most: Duration | None = None,
+        watched: bool = True,
     ) -> Once:
-        """Like `once`, with the current period as the key. Hours are in UTC, the rest in `zone` or the process's."""
+        """Like `once`, with the current period as the key. Hours are in UTC, the rest in `zone` or the process's.
+
+        watched: False for a job that need not run in every period. Metrics and `claviger once check` leave it out.
+        """
         unit = _arguments.text("period", period, MAX_NAME_LENGTH).strip().lower()
-        if unit not in _runs.RETENTIONS:
+        if unit not in _occurrences.RETENTIONS:
             raise ValueError(f"period must be hour, day, week or month, but it is {period!r}")
         if zone is not None and not isinstance(zone, datetime.tzinfo):
             raise TypeError(f"zone must be a tzinfo such as ZoneInfo('Europe/Paris'), not {type(zone).__name__}")
 
-        def key() -> str:
+        def current() -> _occurrences.Occurrence:
             if zone is None and unit != "hour":
                 _mistakes.check_zone(name)
             now = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self._shares.skipped())
-            return _runs.period_key(unit, now.astimezone(zone))
+            return _occurrences.of_period(unit, now, zone)
 
-        return Once(self.lock(name, timeout=timeout, ttl=ttl), self._shares, key, _runs.RETENTIONS[unit], attempts)
+        lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
+        return Once(lock, self._shares, current, attempts, watched)
+
+    def once_at(
+        self,
+        name: str,
+        scheduled: datetime.datetime,
+        next: datetime.datetime,
+        *,
+        attempts: int = DEFAULT_ATTEMPTS,
+        timeout: Duration | None = None,
+        ttl: Duration = DEFAULT_TTL,
+        at_most: Duration | None = None,
+        watched: bool = True,
+    ) -> Once:
+        """Like `once_per`, for a time of the caller's scheduler. It has the keys of `claviger run --once-per SCHEDULE`.
+
+        scheduled: the time for which the run was planned, with a time zone. It must be the same on all hosts.
+        next: the time of the following run. A call waits until then at most, and the job is overdue soon afterwards.
+        """
+        occurrence = _occurrences.at(scheduled, next)
+        lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
+        return Once(lock, self._shares, lambda: occurrence, attempts, watched)
 
     def close(self) -> None:
         """Withdraws this process's requests and releases its locks, whose holders see a loss. Blocks for at most 5 s.
@@ -192,7 +223,13 @@ class Client:
 
 
 def _terms(
-    name: object, ttl: object, at_least: object, actor: object, on_lost: object, more: dict[str, object]
+    name: object,
+    ttl: object,
+    at_least: object,
+    at_most: object,
+    actor: object,
+    on_lost: object,
+    more: dict[str, object],
 ) -> Terms:
     if minimum := _arguments.seconds("at_least", at_least, 0, MAX_TTL):
         more["at_least_seconds"] = round(minimum, 3)
@@ -201,7 +238,8 @@ def _terms(
     if on_lost is not None:
         check_callback(on_lost)
     checked = _arguments.text("name", name, MAX_NAME_LENGTH)
-    return Terms(checked, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more)
+    limit = None if at_most is None else _arguments.seconds("at_most", at_most, 0.001, _occurrences.MAX_SECONDS)
+    return Terms(checked, round(_arguments.seconds("ttl", ttl, 1, MAX_TTL), 3), more, limit)
 
 
 def _kind(capacity: object, permits: object, mode: object) -> dict[str, object]:

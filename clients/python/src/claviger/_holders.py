@@ -58,7 +58,7 @@ class Holders:
     def has_forgotten_lease(self) -> bool:
         """Returns whether the caller holds the lock, and has not kept the lease."""
         own = [each for each in self._of(caller()) if each.claim not in self._generators]
-        return any(each.lease() is None and each.claim.validity.remaining() > 0 for each in own)
+        return any(each.lease() is None and each.claim.validity.held() > 0 for each in own)
 
     def _of(self, owner: object) -> list[_Holding]:
         return [each for each in self._by_caller.get(owner, ()) if not each.claim.is_released]

@@ -284,9 +284,10 @@ class Lockable(Generic[L]):
             claim.submit(claim.end)
         return ending, [each.claim for each in own if each.claim is not None]
 
-    def _with_epilogue(self: S, epilogue: Epilogue) -> S:
+    def _with_epilogue(self: S, epilogue: Epilogue, wait_limit: float) -> S:
         lock = copy.copy(self)
         lock._epilogue = epilogue
+        lock._timeout = min(self._timeout, wait_limit)
         return lock
 
     def __getstate__(self) -> dict[str, object]:

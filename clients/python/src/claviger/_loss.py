@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import math
 import sys
 from collections.abc import Callable, Generator
 
@@ -36,8 +37,25 @@ class Validity:
         self._announcers: list[object] = []
         self._callbacks: collections.deque[Job] = collections.deque()
         self._has_greenlet = False
+        self._until_limit: Callable[[], float] = lambda: math.inf
+        self._limit = math.inf
+        self.excess: str | None = None
+        """The cause of the loss, if that is the time limit. The grant is still held then (O10)."""
+
+    def limit(self, seconds: float, skipped: Callable[[], float]) -> None:
+        """Starts the time limit of the work."""
+        end = steady() + skipped() + seconds
+        self._limit, self._until_limit = seconds, lambda: end - steady() - skipped()
 
     def remaining(self) -> float:
+        """Returns the seconds for which the holder may still work."""
+        held, allowed = self.held(), self._until_limit()
+        if held > 0 and allowed <= 0:
+            self.excess = f"its work has exceeded at_most of {self._limit:g} s. It stays taken until it is released"
+        return max(0, min(held, allowed))
+
+    def held(self) -> float:
+        """Returns the seconds for which the grant is certainly held, also beyond the time limit."""
         if self._ends or self._workers.inherited:
             return 0
         since, seconds = self._term
@@ -55,10 +73,10 @@ class Validity:
         """Returns the cause of the loss, or None."""
         if self._workers.inherited:
             return "it belongs to the parent of this forked process"
-        return None if self.remaining() else self._ends[0] or self._late_loss
+        return None if self.remaining() else self.excess or self._ends[0] or self._late_loss
 
     def extend(self, sent: Instant, seconds: float) -> None:
-        if self.remaining() > 0:
+        if self.held() > 0:
             self._term = (sent, seconds - min(_MARGIN, seconds / 10))
 
     def lose(self, cause: str) -> None:
@@ -67,7 +85,7 @@ class Validity:
 
     def release(self) -> bool:
         """Ends the validity. Returns whether it has lasted until now."""
-        if self.remaining() > 0:
+        if self.remaining() > 0 or self.held() > 0:
             self._ends.append(_RELEASED)
         return self._ends[0] == _RELEASED
 

@@ -1,4 +1,4 @@
-"""Jobs that succeed once, however many hosts start them (O1 to O6)."""
+"""Jobs that succeed once, however many hosts start them (O1 to O12)."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import contextlib
 import dataclasses
 import functools
 import inspect
+import math
 import socket
 import time
 from collections.abc import Awaitable, Callable
@@ -15,14 +16,16 @@ from typing import NoReturn
 
 from . import _arguments, _native, _records, _runs
 from ._clock import steady
-from ._errors import AttemptsExhaustedError, ClavigerError, ConflictError, LockLostError, RejectedError
+from ._errors import AttemptsExhaustedError, ClavigerError, ConflictError, LockBusyError, LockLostError, RejectedError
 from ._lease import Lease
 from ._lock import Lock
 from ._log import log
+from ._occurrences import Occurrence
 from ._pending import Pending
 from ._process import Shares, closed
 from ._runs import Run
 from ._store import Store
+from ._summary import Summary
 
 DEFAULT_ATTEMPTS = 3
 MAX_RESULT_BYTES = 64 * 1024
@@ -60,7 +63,7 @@ class Outcome:
 
 
 class Once:
-    """A job that succeeds once for each key, from `Client.once` or `Client.once_per`. Thread-safe.
+    """A job that succeeds once for each key, from `Client.once`, `once_per` or `once_at`. Thread-safe.
 
     It takes a function, because Python cannot skip the block of a `with` statement.
 
@@ -69,19 +72,19 @@ class Once:
     """
 
     def __init__(
-        self, lock: Lock, shares: Shares, key: Callable[[], str], retention: float | None, attempts: int
+        self, lock: Lock, shares: Shares, current: Callable[[], str | Occurrence], attempts: int, watched: bool = True
     ) -> None:
-        _runs.record_key(lock.name, key())
         self._lock = lock
         self._shares = shares
-        self._key = key
-        self._retention = retention
+        self._current = current
+        _runs.record_key(lock.name, self.key)
+        self._watched = _arguments.flag("watched", watched)
         self._attempts = _arguments.count("attempts", attempts, 2**31 - 1)
 
     @property
     def key(self) -> str:
         """The key. For a job of a period, that is the key of the current period."""
-        return self._key()
+        return _key_of(self._current())
 
     def run(self, task: Callable[[Attempt], object]) -> Outcome:
         """Waits for the job's lock, and calls `task(attempt)` in this thread unless the job has succeeded.
@@ -89,19 +92,26 @@ class Once:
         Any exception of the task is a failure, and is raised again. Each call makes one attempt at most. If the task
         returns a str or bytes of up to 64 KiB, all callers get that result. Another value is not kept, with a warning.
 
-        Raises AttemptsExhaustedError, LockLostError if the lock was lost before the success was recorded, and the
-        errors of locks and records. If this method returns, the job has succeeded, here or elsewhere.
+        Raises AttemptsExhaustedError, LockLostError if the lock was lost or `at_most` passed before the success was
+        recorded, and the errors of locks and records.
+
+        If this method returns, the job has succeeded, here or elsewhere.
         """
         _check(task)
         if inspect.iscoroutinefunction(task):
             raise TypeError("task is a coroutine function. Use 'await once.run_async(task)'")
         turn = self._turn()
-        with self._lock._with_epilogue(turn) as lease:
-            outcome = turn.begin(lease).result()
-            if outcome is not None:
-                return outcome
-            turn.perform(task, lease)
-            return turn.conclude().result()
+        try:
+            with self._lock._with_epilogue(turn, turn.wait_limit) as lease:
+                outcome = turn.begin(lease).result()
+                if outcome is None:
+                    turn.perform(task, lease)
+                    return turn.conclude().result()
+        except LockBusyError:
+            outcome = _records.run(self._shares, turn.success_without_lock)
+            if outcome is None:
+                raise
+        return self._skipped(outcome)
 
     async def run_async(self, task: Callable[[Attempt], Awaitable[object]]) -> Outcome:
         """Like `run`, for a coroutine function. Cancelling a running task is a failure of its attempt.
@@ -110,12 +120,17 @@ class Once:
         """
         _check(task)
         turn = self._turn()
-        async with self._lock._with_epilogue(turn) as lease:
-            outcome = await turn.begin(lease).result_async()
-            if outcome is not None:
-                return outcome
-            await turn.perform_async(task, lease)
-            return await turn.conclude().result_async()
+        try:
+            async with self._lock._with_epilogue(turn, turn.wait_limit) as lease:
+                outcome = await turn.begin(lease).result_async()
+                if outcome is None:
+                    await turn.perform_async(task, lease)
+                    return await turn.conclude().result_async()
+        except LockBusyError:
+            outcome = await _records.run_async(self._shares, turn.success_without_lock)
+            if outcome is None:
+                raise
+        return self._skipped(outcome)
 
     def forget(self) -> bool:
         """Deletes the record of the run, so that the job can run again with all its attempts (O6).
@@ -148,7 +163,11 @@ class Once:
         )
 
     def _turn(self) -> _Turn:
-        return _Turn(self._shares, self._lock.name, self.key, self._retention, self._attempts)
+        return _Turn(self._shares, self._lock, self._current(), self._attempts, self._watched)
+
+    def _skipped(self, outcome: Outcome) -> Outcome:
+        log.debug("the job %r with the key %r does not run, because it has succeeded", self._lock.name, outcome.key)
+        return outcome
 
     def __bool__(self) -> NoReturn:
         # `if client.once(name, key): work()` would do the work on every host.
@@ -164,12 +183,17 @@ class _Turn:
     The caller only notes how far its task has come. Workers do the rest, and the release of the lock waits for `finish`.
     """
 
-    def __init__(self, shares: Shares, name: str, key: str, retention: float | None, attempts: int) -> None:
+    def __init__(self, shares: Shares, lock: Lock, current: str | Occurrence, attempts: int, watched: bool) -> None:
         self._share = shares.current()
-        self._name = name
-        self._key = key
-        self._record_key = _runs.record_key(name, key)
-        self._retention = retention
+        self._name = lock.name
+        self._at_most = lock._terms.at_most
+        self._key = _key_of(current)
+        self._record_key = _runs.record_key(self._name, self._key)
+        self._occurrence = None if isinstance(current, str) else current
+        self._retention = None if isinstance(current, str) else current.retention
+        self.wait_limit = math.inf if isinstance(current, str) else current.wait_limit(self._now())
+        self._watched = watched
+        self._summary: Summary | None = None
         self._attempts = attempts
         self._mutex = _native.mutex()
         self._lease: Lease
@@ -188,6 +212,12 @@ class _Turn:
         """Returns the earlier success, or records an attempt."""
         self._lease = lease
         return self._share.call(self._share.jobs, self._begin)
+
+    def success_without_lock(self, store: Store) -> Outcome | None:
+        """Returns the earlier success of a scheduled run whose caller has given up its wait (O8)."""
+        record = None if self._has_started or self.wait_limit == math.inf else store.get(self._record_key)
+        last = None if record is None else Run.of(record)
+        return Outcome(False, self._key, last.result) if last is not None and last.state == "succeeded" else None
 
     def perform(self, task: Callable[[Attempt], object], lease: Lease) -> None:
         # A defaultdict calls the task and stores its value in one step, so no interrupt can hide a success.
@@ -223,10 +253,27 @@ class _Turn:
                 if not self._concluded.is_done:
                     self._concluded.run(self._succeed)
             elif self._run is not None and not self._is_finished:
-                # The next caller treats a missing report like a failure.
-                with contextlib.suppress(ClavigerError):
-                    self._write(self._ended("failed", None) if self._has_started else self._previous)
+                self._fail()
             self._is_finished = True
+
+    def _fail(self) -> None:
+        # The next caller treats a missing report like a failure.
+        with contextlib.suppress(ClavigerError):
+            run = self._ended("failed", None) if self._has_started else None
+            self._write(self._previous if run is None else run.encoded().encode())
+            if self._summary is not None:
+                self._summary.update(run)
+
+    def _now(self) -> float:
+        return time.time() + self._share.skipped()
+
+    def _described(self, run: Run) -> Run:
+        return dataclasses.replace(run, max_attempts=self._attempts, occurrence=self._occurrence, watched=self._watched)
+
+    def _summarize(self, run: Run) -> None:
+        if self._occurrence is not None:
+            self._summary = Summary(self._share, (self._name, self._lease.token), self._occurrence, self._now())
+            self._summary.begin(run)
 
     def _attempt(self, lease: Lease) -> Attempt:
         assert self._run is not None
@@ -240,6 +287,7 @@ class _Turn:
             record = Store(self._share.transport).get(self._record_key)
             last = None if record is None else Run.of(record)
             if last is not None and last.state == "succeeded":
+                self._summarize(self._described(last))
                 return Outcome(False, self._key, last.result)
             if last is not None and last.attempts >= self._attempts:
                 raise AttemptsExhaustedError(
@@ -249,25 +297,35 @@ class _Turn:
                 )
             number = 1 if last is None else last.attempts + 1
             self._previous = None if record is None else record.value
-            self._run = Run("running", number, socket.gethostname(), self._lease.token, time.time_ns() // 1_000_000)
+            now = int(1000 * self._now())
+            deadline = None if self._at_most is None else now + int(1000 * self._at_most)
+            run = Run("running", number, socket.gethostname(), self._lease.token, now, deadline_ms=deadline)
+            self._run = self._described(run)
             self._write(self._run.encoded().encode())
+            self._summarize(self._run)
             self._began = steady()
             return None
 
     def _succeed(self) -> Outcome:
+        if not self._lease.valid and self._lease._claim.validity.excess:
+            self._fail()
+            self._lease.check()
         value, result = self._returned[None], None
         try:
             if isinstance(value, _KEPT):
                 result = _arguments.data("the job has succeeded, but its result", value, MAX_RESULT_BYTES)
         finally:
             # The work is done, even if its result cannot be kept.
-            self._write_persistently(self._ended("succeeded", result))
+            run = self._ended("succeeded", result)
+            self._write_persistently(run.encoded().encode())
+            if self._summary is not None:
+                self._summary.update(run)
         return Outcome(True, self._key, result)
 
-    def _ended(self, state: str, result: bytes | None) -> bytes:
+    def _ended(self, state: str, result: bytes | None) -> Run:
         assert self._run is not None
         duration_ms = int(1000 * (steady() - self._began))
-        return dataclasses.replace(self._run, state=state, duration_ms=duration_ms, result=result).encoded().encode()
+        return dataclasses.replace(self._run, state=state, duration_ms=duration_ms, result=result, deadline_ms=None)
 
     def _write_persistently(self, value: bytes) -> None:
         deadline = steady() + _RECORDING_TIME
@@ -281,12 +339,17 @@ class _Turn:
                     raise
 
     def _write(self, value: bytes | None) -> None:
-        self._lease.check()
+        if self._lease._claim.validity.held() == 0:
+            self._lease.check()
         store, guard = Store(self._share.transport), (self._name, self._lease.token)
         if value is None:
             store.delete(self._record_key, None, guard)
         else:
             store.put(self._record_key, value, self._retention, None, guard)
+
+
+def _key_of(current: str | Occurrence) -> str:
+    return current if isinstance(current, str) else current.key
 
 
 def _check(task: object) -> None:

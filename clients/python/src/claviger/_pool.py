@@ -173,7 +173,7 @@ class _PoolRequest(Claim):
                 raise LockLostError(f"lost the place in the pool {self._terms.name!r}: {cause}")
             name = f"{self._terms.name}/.item/{item.replace('%', '%25').replace('/', '%2F')}"
             patience = self._patience if self._timeout < math.inf else math.inf
-            request = Request(self.share, Terms(name, self._terms.ttl, more), 0, patience)
+            request = Request(self.share, Terms(name, self._terms.ttl, more, self._terms.at_most), 0, patience)
             with self._mutex:
                 if self._is_ending:
                     return

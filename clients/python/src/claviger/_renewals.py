@@ -44,18 +44,19 @@ class Renewals:
         """Returns whether the grant was valid until now."""
         self._timer.cancel()
         was_held = self.validity.release()
-        if not was_held:
+        if not was_held or self.validity.excess:
             self.validity.announce()
         return was_held
 
     def _check(self) -> None:
-        left, share = self.validity.remaining(), self._claim.share
-        if left == 0:
+        left, allowed, share = self.validity.held(), self.validity.remaining(), self._claim.share
+        if allowed == 0:
             self.validity.announce()
+        if left == 0:
             return
         until_renewal = left - (0.98 * self._ttl - self._interval)
         pause = until_renewal if until_renewal > 0.01 else max(_RETRY_PAUSE, self._interval / 4)
-        self._timer = share.workers.after(min(left, pause, _CHECK_INTERVAL), self._check)
+        self._timer = share.workers.after(min(allowed or left, pause, _CHECK_INTERVAL), self._check)
         if until_renewal <= 0.01 and not self._is_renewing:
             self._is_renewing = True
             share.renewals.submit(self._renew)
@@ -74,7 +75,7 @@ class Renewals:
 
     def _renew(self) -> None:
         try:
-            if (left := self.validity.remaining()) > 0:
+            if (left := self.validity.held()) > 0:
                 answer = self._ask(self._call("POST", "/renew", 0), left)
                 seconds = valid_seconds(answer, self._ttl)
                 if seconds is not None and answer.fields.get("token") == self._claim.token:
@@ -102,7 +103,7 @@ class Renewals:
             lambda: call,
             within,
             answer_timeout=min(ANSWER_TIMEOUT, self._ttl / 6),
-            needed=lambda: self.validity.remaining() > 0,
+            needed=lambda: self.validity.held() > 0,
         )
         if answer.status == 410:
             self.validity.lose(cause_of_loss(answer))

@@ -32,8 +32,10 @@ _encode = json.JSONEncoder(ensure_ascii=False).encode
 class Terms:
     """The fields of a request. They are the same in each of its calls (H2)."""
 
-    def __init__(self, name: str, ttl: float, more: Mapping[str, object]) -> None:
-        self.name, self.ttl, self.more = name, ttl, more
+    at_most: float | None = None  # A lock that 0.1.0 has pickled lacks it.
+
+    def __init__(self, name: str, ttl: float, more: Mapping[str, object], at_most: float | None = None) -> None:
+        self.name, self.ttl, self.more, self.at_most = name, ttl, more, at_most
         self._fields = _encode({"name": name, "ttl_seconds": ttl, **more})[1:-1]
 
     def body(self, label: str, wait: float) -> bytes:
@@ -177,6 +179,8 @@ class Request(Claim):
                 f"{self._failed}: the grant arrived after its ttl of {self._terms.ttl:g} s, and is given back."
                 " Use a longer ttl"
             )
+        if self._terms.at_most is not None:
+            renewals.validity.limit(self._terms.at_most, self.share.skipped)
         with self._mutex:
             has_crossed = self._is_ending
             if not has_crossed and not self.decided.is_done:

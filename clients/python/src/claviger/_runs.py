@@ -3,21 +3,17 @@
 from __future__ import annotations
 
 import base64
-import datetime
 import urllib.parse
 from dataclasses import dataclass
 
 from . import _arguments
 from ._errors import RejectedError
+from ._occurrences import Occurrence
 from ._store import MAX_KEY_LENGTH, Record
 
 _PREFIX = ".claviger/once/"
 _FORMAT = 1
 _STATES = ("running", "succeeded", "failed", "abandoned")
-_DAY = 86400
-
-RETENTIONS = {"hour": 35 * _DAY, "day": 35 * _DAY, "week": 35 * _DAY, "month": 62 * _DAY}
-"""The seconds for which the record of a period is kept: two periods, and 35 days at least."""
 
 
 def record_key(name: str, key: str) -> str:
@@ -29,14 +25,9 @@ def record_key(name: str, key: str) -> str:
     return record
 
 
-def period_key(period: str, time: datetime.datetime) -> str:
-    """Returns the key of the period that contains a time (O5). Hours are in UTC, the others in the zone of `time`."""
-    if period == "hour":
-        return time.astimezone(datetime.timezone.utc).isoformat()[:13] + "Z"
-    if period == "week":
-        year, week, _ = time.isocalendar()
-        return f"{year:04d}-W{week:02d}"
-    return time.isoformat()[: 10 if period == "day" else 7]
+def summary_key(name: str) -> str:
+    """Returns the key of a job's summary. No run has a blank key."""
+    return f"{_PREFIX}{name}/ "
 
 
 @dataclass(frozen=True)
@@ -50,6 +41,11 @@ class Run:
     started_ms: int
     duration_ms: int | None = None
     result: bytes | None = None
+    max_attempts: int | None = None
+    """Like the fields below, it only serves the check, so `of` does not read it."""
+    occurrence: Occurrence | None = None
+    deadline_ms: int | None = None
+    watched: bool = True
 
     @staticmethod
     def of(record: Record) -> Run:
@@ -75,7 +71,7 @@ class Run:
         )
 
     def encoded(self) -> str:
-        fields = {
+        fields: dict[str, object] = {
             "format": _FORMAT,
             "state": self.state,
             "attempts": self.attempts,
@@ -84,5 +80,11 @@ class Run:
             "started_ms": self.started_ms,
             "duration_ms": self.duration_ms,
             "result": None if self.result is None else base64.urlsafe_b64encode(self.result),
+            "max_attempts": self.max_attempts,
+            "deadline_ms": self.deadline_ms,
+            "watched": None if self.watched else "false",
         }
+        if own := self.occurrence:
+            fields.update(schedule=own.schedule, zone=own.zone, scheduled_ms=int(1000 * own.start))
+            fields.update(next_ms=int(1000 * own.next), due_ms=int(1000 * own.due))
         return urllib.parse.urlencode({name: value for name, value in fields.items() if value is not None})

@@ -59,8 +59,8 @@ class MemoryServer:
     def advance(self, seconds: _arguments.Duration) -> None:
         """Moves the clock forward, which also runs by itself.
 
-        That ends the `ttl` of records, `at_least`, the `timeout` of waiting calls, and the periods of `once_per`. Held
-        locks stay held, because their clients renew them.
+        That ends the `ttl` of records, `at_least`, `at_most`, the `timeout` of waiting calls, and the periods of
+        `once_per`. Held locks stay held, because their clients renew them.
         """
         self._memory.advance(_arguments.seconds("seconds", seconds))
         for request in self._requests():

@@ -5,7 +5,7 @@ import datetime
 
 import claviger
 import pytest
-from claviger._runs import period_key
+from claviger._occurrences import of_period
 from servers import LIMIT, until
 
 
@@ -70,7 +70,7 @@ def test_O5_python_and_the_command_share_a_period(client, server, name):
 
 def test_O5_the_keys_of_periods():
     time = datetime.datetime.fromisoformat("2027-01-01T00:30+05:45")
-    keys = [period_key(period, time) for period in ("hour", "day", "week", "month")]
+    keys = [of_period(period, time, time.tzinfo).key for period in ("hour", "day", "week", "month")]
     assert keys == ["2026-12-31T18Z", "2027-01-01", "2026-W53", "2027-01"]
 
 

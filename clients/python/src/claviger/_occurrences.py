@@ -1,0 +1,115 @@
+"""The periods and scheduled times of jobs, as `io.claviger.once.Occurrence` defines them (O5, O7)."""
+
+from __future__ import annotations
+
+import datetime
+import math
+import os
+import re
+import zoneinfo
+from dataclasses import dataclass
+
+DAY = 86400
+MAX_SECONDS = 36_500 * DAY
+RETENTIONS = {"hour": 35 * DAY, "day": 35 * DAY, "week": 35 * DAY, "month": 62 * DAY}
+"""The seconds for which the record of a period is kept: two periods, and 35 days at least."""
+
+_MAX_DELAY = 300
+_UTC = datetime.timezone.utc
+
+
+@dataclass(frozen=True)
+class Occurrence:
+    """One period or scheduled time. Times are seconds since 1970. An unknown schedule or zone is empty."""
+
+    key: str
+    schedule: str
+    zone: str
+    start: float
+    next: float
+    due: float
+    retention: float = 0
+
+    @property
+    def is_scheduled(self) -> bool:
+        return self.schedule not in RETENTIONS
+
+    def wait_limit(self, now: float) -> float:
+        """Returns the time until the next scheduled time, or one gap if that has passed already (O8)."""
+        return self.next - (now if now < self.next else self.start) if self.is_scheduled else math.inf
+
+    def contradicts(self, other: Occurrence) -> bool:
+        """Returns whether two hosts are known to disagree about the keys of a job."""
+        if not self.schedule or not other.schedule:
+            return self.is_scheduled != other.is_scheduled
+        if self.schedule != other.schedule:
+            return True
+        return bool(self.zone and other.zone) and _offsets(self.zone, self.start) != _offsets(other.zone, self.start)
+
+    def __str__(self) -> str:
+        schedule = repr(self.schedule) if self.schedule else "the times of a scheduler"
+        return f"{schedule} in {self.zone}" if self.zone else schedule
+
+
+def at(scheduled: object, following: object) -> Occurrence:
+    start, end = _seconds("scheduled", scheduled), _seconds("next", following)
+    gap = end - start
+    if gap <= 0:
+        raise ValueError(f"next must be at least a second after scheduled, which is {scheduled}, but it is {following}")
+    key = datetime.datetime.fromtimestamp(start, _UTC).isoformat()[: 19 if start % 60 else 16] + "Z"
+    # One gap says little about nights and weekends, so far more than 30 gaps are kept.
+    retention = min(MAX_SECONDS, max(DAY, 45 * gap, min(1440 * gap, 35 * DAY)))
+    return Occurrence(key, "", "", start, end, end + min(_MAX_DELAY, gap / 2), retention)
+
+
+def of_period(period: str, now: datetime.datetime, zone: datetime.tzinfo | None) -> Occurrence:
+    """Returns the period that contains a time. Hours are in UTC, the others in `zone` or that of the process."""
+    if period == "hour":
+        key, hour = now.astimezone(_UTC).isoformat()[:13] + "Z", now.timestamp() // 3600 * 3600
+        return Occurrence(key, period, "", hour, hour + 3600, hour + 7200, RETENTIONS[period])
+    today = now.astimezone(zone).date()
+    if period == "day":
+        key, days = today.isoformat(), [today + datetime.timedelta(days=later) for later in range(3)]
+    elif period == "week":
+        year, week, weekday = today.isocalendar()
+        key = f"{year:04d}-W{week:02d}"
+        days = [today + datetime.timedelta(weeks=later, days=1 - weekday) for later in range(3)]
+    else:
+        key = today.isoformat()[:7]
+        days = [(today.replace(day=1) + datetime.timedelta(days=31 * later)).replace(day=1) for later in range(3)]
+    start, end, due = (_midnight(day, zone) for day in days)
+    return Occurrence(key, period, _name(zone), start, end, due, RETENTIONS[period])
+
+
+def _seconds(field: str, time: object) -> int:
+    if not isinstance(time, datetime.datetime):
+        raise TypeError(f"{field} must be a datetime with a time zone, not {type(time).__name__}")
+    if time.utcoffset() is None:
+        raise ValueError(f"{field} has no time zone, so hosts could read {time} differently. Give it a tzinfo")
+    if time.year > 9998 or time.timestamp() < 0:
+        raise ValueError(f"{field} must be in the years 1970 to 9998, but it is {time}")
+    return math.floor(time.timestamp())
+
+
+def _midnight(day: datetime.date, zone: datetime.tzinfo | None) -> float:
+    local = datetime.datetime(day.year, day.month, day.day)
+    localize = getattr(zone, "localize", None)  # A zone of pytz has a wrong offset without it.
+    return float((localize(local) if localize else local.replace(tzinfo=zone)).timestamp())
+
+
+def _name(zone: datetime.tzinfo | None) -> str:
+    if zone is not None:
+        return "UTC" if zone is _UTC else str(getattr(zone, "key", None) or getattr(zone, "zone", None) or "")
+    name = os.environ.get("TZ", "/etc/localtime").removeprefix(":") or "UTC"
+    if name.startswith("/"):
+        name = re.sub(r".*/zoneinfo[^/]*/", "", os.path.realpath(name))
+    return "" if os.path.isabs(name) else name
+
+
+def _offsets(name: str, time: float) -> object:
+    """Two names may mean one zone, so their offsets in summer and winter decide. An unknown name stands for itself."""
+    try:
+        zone = _UTC if name in ("Z", "UTC", "Etc/UTC", "GMT") else zoneinfo.ZoneInfo(name)
+    except (KeyError, ValueError, OSError):
+        return name
+    return [datetime.datetime.fromtimestamp(time + days * DAY, zone).utcoffset() for days in (0, 182)]

@@ -1,0 +1,114 @@
+"""The summary of a periodic job: its newest run and its last success, as `io.claviger.once.JobHistory` reads them."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import urllib.parse
+from collections.abc import Iterator
+
+from . import _runs
+from ._errors import ClavigerError
+from ._occurrences import DAY, MAX_SECONDS, Occurrence
+from ._process import Share
+from ._runs import Run
+from ._store import Guard, Store
+
+_FORMAT = "1"
+_RETENTION = 400 * DAY
+_PATIENCE = 10.0
+_MAX_CLOCK_DIFFERENCE = 3600
+
+
+def _fields(text: str) -> dict[str, str]:
+    return dict(urllib.parse.parse_qsl(text, keep_blank_values=True))
+
+
+class _Copy:
+    """A run in a summary. Raises KeyError or ValueError if its text is damaged."""
+
+    def __init__(self, key: str, text: str) -> None:
+        fields = _fields(text)
+        self.key, self.text, self.host = key, text, fields["host"]
+        self.has_succeeded = fields["state"] == "succeeded"
+        started, start, end, due = (int(fields[f"{time}_ms"]) / 1e3 for time in ("started", "scheduled", "next", "due"))
+        self.occurrence = Occurrence(key, fields["schedule"], fields["zone"], start, end, due)
+        # A late repetition does not become the newest run.
+        self.place = min(max(started, start), end - 0.001)
+
+
+class Summary:
+    """Keeps the summary up to date during one call, under the job's lock. A failure is only a warning (O12)."""
+
+    def __init__(self, share: Share, guard: Guard, own: Occurrence, now: float) -> None:
+        self._share, self._guard, self._own, self._now = share, guard, own, now
+        self._name = guard[0]
+        self._key = _runs.summary_key(self._name)
+        self._before: list[_Copy] | None = None
+
+    def begin(self, run: Run) -> None:
+        """Warns if the last run had another schedule (O9), and adds the run."""
+        with self._store() as store:
+            record = store.get(self._key)
+            before = [] if record is None else list(_copies(record.value))
+            last = self._newest(before)
+            if last is not None and self._own.contradicts(last.occurrence):
+                self._share.workers.warn(
+                    "the job %r has %s here, but its last run on %r had %r. Give all hosts the same schedule and time"
+                    " zone, or the job may run twice",
+                    self._name,
+                    self._own,
+                    last.host,
+                    str(last.occurrence),
+                )
+            if run.watched:
+                self._before = before
+            elif record is not None:
+                store.delete(self._key, None, self._guard)
+            if not (run.state == "succeeded" and last and last.has_succeeded and last.occurrence.due == self._own.due):
+                self.update(run)
+
+    def update(self, run: Run | None) -> None:
+        """Adds a state of the run. None takes back an attempt that has not started."""
+        copies = self._before
+        if copies is None:
+            return
+        if run is not None:
+            own = _Copy(self._own.key, dataclasses.replace(run, result=None).encoded())
+            newest = self._newest([own, *(each for each in copies if each.key != own.key)])
+            copies = [own, *copies]
+        else:
+            newest = self._newest(copies)
+        with self._store() as store:
+            if newest is None:
+                store.delete(self._key, None, self._guard)
+                return
+            fields = {"format": _FORMAT, "run_key": newest.key, "run": newest.text}
+            success = self._newest([each for each in copies if each.has_succeeded])
+            if success is not None and success is not newest:
+                fields.update(success_key=success.key, success=success.text)
+            ttl = min(MAX_SECONDS, _RETENTION + max(0, newest.occurrence.due - self._now))
+            store.put(self._key, urllib.parse.urlencode(fields).encode(), ttl, None, self._guard)
+
+    def _newest(self, copies: list[_Copy]) -> _Copy | None:
+        """A run from the future would hide all others, so it counts as the oldest."""
+        future = self._now + _MAX_CLOCK_DIFFERENCE
+        return max(copies, key=lambda each: (each.place < future, each.place, each.key), default=None)
+
+    @contextlib.contextmanager
+    def _store(self) -> Iterator[Store]:
+        try:
+            yield Store(self._share.transport, _PATIENCE)
+        except ClavigerError as failure:
+            self._share.workers.warn(
+                "the summary of the job %r was not written, so its check relies on the records of its runs: %s",
+                self._name,
+                failure,
+            )
+
+
+def _copies(value: bytes) -> Iterator[_Copy]:
+    fields = _fields(value.decode(errors="replace"))
+    for field in ("run", "success") if fields.get("format") == _FORMAT else ():
+        with contextlib.suppress(KeyError, ValueError, OverflowError):
+            yield _Copy(fields[f"{field}_key"], fields[field])

@@ -1,0 +1,101 @@
+"""Scheduled jobs, their time limits, and what `claviger once check` learns about them."""
+
+import asyncio
+import json
+import logging
+from datetime import datetime, timedelta, timezone
+from zoneinfo import ZoneInfo
+
+import claviger
+import pytest
+from claviger._occurrences import of_period
+from servers import LIMIT, until
+
+BERLIN = ZoneInfo("Europe/Berlin")
+EVENING = datetime(2026, 3, 30, 20, 30, tzinfo=BERLIN)
+DAY = timedelta(days=1)
+
+
+def nothing(attempt):
+    pass
+
+
+def test_O7_a_scheduled_time_has_one_run_in_any_zone(client, name, caplog):
+    caplog.set_level(logging.DEBUG, "claviger")
+    assert client.once_at(name, EVENING, EVENING + DAY).run(nothing).key == "2026-03-30T18:30Z"
+    assert not client.once_at(name, EVENING.astimezone(timezone.utc), EVENING + DAY).run(pytest.fail)
+    assert "'2026-03-30T18:30Z' does not run" in caplog.text
+    assert client.once_at(name, EVENING + timedelta(seconds=7.3), EVENING + DAY).key == "2026-03-30T18:30:07Z"
+
+
+def test_wrong_times_and_limits_are_named(client, name):
+    for scheduled, following, message in (
+        (EVENING.replace(tzinfo=None), EVENING, "scheduled has no time zone"),
+        (EVENING, None, "next must be a datetime"),
+        (EVENING, EVENING, "next must be at least a second after"),
+    ):
+        with pytest.raises((TypeError, ValueError), match=message):
+            client.once_at(name, scheduled, following)
+    with pytest.raises(ValueError, match="at_most"):
+        client.lock(name, at_most=0)
+
+
+def test_O8_a_caller_gives_up_at_the_next_time_unless_its_run_has_succeeded(client, name):
+    past = EVENING.replace(year=2020)
+    job = client.once_at(name, past, past + timedelta(seconds=1))
+    with client.lock(name), pytest.raises(claviger.LockBusyError):
+        job.run(pytest.fail)
+    client.once(name, job.key).run(nothing)
+    with client.lock(name):
+        assert not asyncio.run(job.run_async(pytest.fail))
+
+
+def test_O9_another_zone_warns(client, name, caplog):
+    for zone in ("UTC", "Etc/UTC", "Europe/Berlin"):
+        client.once_per(name, "month", zone=ZoneInfo(zone)).run(nothing)
+    until(lambda: "in Europe/Berlin here" in caplog.text)
+    assert "UTC here" not in caplog.text
+
+
+def test_O10_the_limit_fails_a_task_whose_lock_is_renewed_until_it_returns(client, server, name):
+    def hang(attempt):
+        assert attempt.lease.lost.wait(LIMIT)
+        validity = attempt.lease._claim.validity
+        left = validity.held()
+        until(lambda: validity.held() > left)
+        assert not server.is_free(name)
+
+    with pytest.raises(claviger.LockLostError, match="exceeded at_most of 2 s"):
+        client.once(name, "v1", at_most=2, ttl=9).run(hang)
+    assert "state=failed" in client.records.get(f".claviger/once/{name}/v1").text
+    assert client.once(name, "v1", at_most=3600).run(lambda attempt: str(attempt.number)).text == "2"
+
+
+def test_O10_a_block_and_a_pool_have_the_limit():
+    with claviger.testing.MemoryServer() as server:
+        client = server.connect()
+        for lock in (client.lock("a", at_most=3600), client.pool("b", ["gpu"], at_most=3600)):
+            with pytest.raises(claviger.LockLostError, match="at_most"), lock as lease:
+                server.advance(3600)
+                assert lease.lost and server.is_held(lease.name)
+            assert not server.is_held(lease.name)
+
+
+def test_O11_a_period_is_due_at_the_end_of_the_next_one():
+    due = [of_period(period, EVENING - 2 * DAY, BERLIN).due for period in ("hour", "day", "week", "month")]
+    times = [datetime.fromtimestamp(each, timezone.utc).isoformat()[5:13] for each in due]
+    assert times == ["03-28T21", "03-29T22", "04-05T22", "04-30T22"]
+
+
+@pytest.mark.real
+def test_O13_the_command_line_reads_the_summary(client, server, name):
+    now = datetime.now(timezone.utc).replace(microsecond=0)
+    client.records.put(f".claviger/once/{name}/ ", b"\xff damaged")
+    jobs = [client.once_at(name, now, now + DAY), client.once_at(name, now - 9 * DAY, now - 8 * DAY)]
+    for job in jobs:
+        assert job.run(nothing) and job.forget()
+    (found,) = json.loads(server.command("once", "check", "--json", name).stdout)["jobs"]
+    assert (found["state"], found["last_run"]["key"]) == ("ok", jobs[0].key)
+    assert found["due"][:19] == (now + DAY + timedelta(minutes=5)).isoformat()[:19]
+    assert client.once_per(name, "day", watched=False).run(nothing)
+    assert client.records.get(f".claviger/once/{name}/ ") is None
