@@ -40,6 +40,7 @@ nav:
           - Commands: reference/commands.md
           - Output and exit statuses: reference/command-details.md
           - Jobs: reference/job-details.md
+          - Schedules: reference/job-schedules.md
           - The process of a job: reference/job-process.md
       - Libraries:
           - Java: reference/java-details.md

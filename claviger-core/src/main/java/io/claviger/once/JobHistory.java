@@ -156,6 +156,11 @@ public final class JobHistory {
                 .orElseGet(() -> known.endedAs(known.run().abandoned())));
     }
 
+    /** Like {@link #status}, but a job that is not watched is never overdue. */
+    public JobStatus watchedStatus() {
+        return isWatched() ? status() : new JobStatus(newest.orElseThrow(), success, Optional.empty());
+    }
+
     /** Returns the state of a job that has a run. */
     public JobStatus status() {
         RunRecord last = newest.orElseThrow();

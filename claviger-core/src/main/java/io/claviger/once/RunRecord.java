@@ -24,6 +24,9 @@ public record RunRecord(
     /** A time that is further ahead comes from a wrong clock. */
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofHours(1);
 
+    /** About the year 10,900. Any client can write a record, and sums of its times must not overflow. */
+    private static final long MAX_MILLIS = 1L << 48;
+
     /** The zone in which each day ends last. */
     private static final ZoneOffset LAST_ZONE = ZoneOffset.ofHours(-12);
 
@@ -84,7 +87,11 @@ public record RunRecord(
     }
 
     private static Instant time(String millis) {
-        return Instant.ofEpochMilli(Long.parseLong(millis));
+        long value = Long.parseLong(millis);
+        if (value < -MAX_MILLIS || value > MAX_MILLIS) {
+            throw new IllegalArgumentException("no calendar has this time");
+        }
+        return Instant.ofEpochMilli(value);
     }
 
     /** Returns the order of runs, the oldest first. A run from the future would hide all others, so it comes first. */

@@ -2,8 +2,13 @@ package io.claviger.examples;
 
 import io.claviger.FencingToken;
 import io.claviger.LockClient;
+import io.claviger.LockOptions;
 import io.claviger.PoolLease;
+import io.claviger.micrometer.JobMetrics;
 import io.claviger.once.CalendarPeriod;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +31,19 @@ final class JobExamples {
     void once() throws InterruptedException {
         client.once("migrate", "v42").run(attempt -> migrate(attempt.lease().token()));
         client.oncePer("nightly", CalendarPeriod.DAY).run(attempt -> backUp());
+    }
+
+    void scheduled(Instant scheduled, Instant next) throws InterruptedException {
+        client.onceAt("backup", scheduled, next)
+                .withOptions(LockOptions.atMost(Duration.ofHours(2)))
+                .run(attempt -> backUp());
+    }
+
+    JobMetrics metrics(MeterRegistry meters) {
+        JobMetrics jobs = new JobMetrics(client);
+        jobs.bindTo(meters);
+
+        return jobs;
     }
 
     Optional<String> withAResult() throws InterruptedException {

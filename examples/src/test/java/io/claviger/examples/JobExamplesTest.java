@@ -3,6 +3,9 @@ package io.claviger.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.test.TestLocks;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,5 +35,20 @@ class JobExamplesTest {
         examples.reentrant();
         assertThat(examples.done().get(0)).startsWith("train on gpu0");
         assertThat(examples.done().get(1)).isEqualTo("pay 7");
+    }
+
+    @Test
+    void aScheduledTimeHasOneRun() throws InterruptedException {
+        Instant now = Instant.now();
+        examples.scheduled(now, now.plusSeconds(3600));
+        examples.scheduled(now, now.plusSeconds(3600));
+        assertThat(examples.done()).containsExactly("back up");
+    }
+
+    @Test
+    void theMetricsOfJobsAreBound() {
+        MeterRegistry meters = new SimpleMeterRegistry();
+        examples.metrics(meters).close();
+        assertThat(meters.find("claviger.jobs.omitted").gauge()).isNotNull();
     }
 }

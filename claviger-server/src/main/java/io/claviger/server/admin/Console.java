@@ -7,6 +7,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
 import io.claviger.engine.SessionView;
+import io.claviger.once.JobMetric;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusPage.State;
@@ -362,6 +363,11 @@ public final class Console {
         return new JobSearch(new RecordScan(sequencer, caller, threads), prefix, after).start();
     }
 
+    /** Returns the states of the jobs that a caller may see. {@code threads} reads the records. */
+    public JobStates jobStates(Caller caller, Executor threads) {
+        return new JobStates(new RecordScan(sequencer, caller, threads));
+    }
+
     /**
      * Searches the history, the newest events first.
      *
@@ -440,9 +446,13 @@ public final class Console {
      */
     public CompletionStage<String> metrics(Caller caller, String contentType, Executor threads) {
         require(caller, Need.SEE_SERVER, "read the metrics");
-        return sequencer
-                .query(State::of)
-                .thenCombineAsync(shortages(), (state, full) -> prometheus().text(state, full, contentType), threads);
+        return JobScan.find(new RecordScan(sequencer, caller, threads), "", false, JobMetric.MAX_JOBS)
+                .thenCompose(jobs -> sequencer
+                        .query(State::of)
+                        .thenCombineAsync(
+                                shortages(),
+                                (state, full) -> prometheus().text(state, full, jobs, contentType),
+                                threads));
     }
 
     private synchronized PrometheusPage prometheus() {

@@ -4,13 +4,11 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.RecordView;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
-import io.claviger.kv.Value;
 import io.claviger.once.JobRun;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -99,8 +97,7 @@ final class JobSearch {
     }
 
     private void add(RecordView record) {
-        Entry entry =
-                new Entry(record.key(), Value.bytes(record.value().toArray()), record.version(), Optional.empty());
+        Entry entry = RecordScan.entry(record);
         JobRun.of(entry)
                 .filter(run -> run.name().startsWith(prefix) && run.name().compareTo(afterName) > 0)
                 .ifPresent(run -> {
@@ -133,9 +130,7 @@ final class JobSearch {
     /** The attempt may have reported its end and released the lock since its record was read. */
     private static boolean isAbandoned(LockMachine machine, String name, Found found) {
         return found.running()
-                && machine.lock(name, 1, 0).stream()
-                        .flatMap(lock -> lock.holders().stream())
-                        .noneMatch(holder -> holder.token() == found.token())
+                && !JobScan.holds(machine, name, found.token())
                 && machine
                         .records(DerivedNames.onceRecord(name, found.run().key()), "", 1, RecordScan.STEP_BYTES)
                         .stream()

@@ -1,6 +1,8 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
+import io.claviger.once.JobMetric;
+import io.claviger.once.JobStatus;
 import io.claviger.server.metrics.LockMeters;
 import io.claviger.server.net.Front;
 import io.claviger.wire.Shortage;
@@ -15,14 +17,18 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.registry.Collector;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics of a server as text for Prometheus. Names of locks are never in it, so its length does not depend on the
- * number of locks. Thread-safe.
+ * The metrics of a server as text for Prometheus. It names up to 1,000 periodic jobs and no other locks, so its length
+ * is limited. Thread-safe.
  */
 public final class PrometheusPage {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -30,6 +36,7 @@ public final class PrometheusPage {
     private final MultiGauge differing;
     private volatile State state = new State(0, 0, 0, 0, 0);
     private volatile List<Shortage> full = List.of();
+    private volatile JobScan.Found jobs = new JobScan.Found(List.of(), Map.of(), true);
 
     /** The gauges of the engine at one moment. */
     public record State(int locks, int holders, int waiters, int sessions, int records) {
@@ -58,6 +65,12 @@ public final class PrometheusPage {
                     .tag("resource", resource.word())
                     .register(registry);
         }
+        for (JobMetric metric : JobMetric.values()) {
+            registry.getPrometheusRegistry().register((Collector) () -> snapshot(metric));
+        }
+        Gauge.builder(JobMetric.OMITTED, this, page -> Math.max(0, page.jobs.total() - JobMetric.MAX_JOBS))
+                .description(JobMetric.OMITTED_DESCRIPTION)
+                .register(registry);
         cluster = server.cluster();
         differing = MultiGauge.builder("claviger.cluster.state.differs")
                 .description("1 if the state of the node differs from that of the majority")
@@ -91,11 +104,24 @@ public final class PrometheusPage {
     }
 
     /** Returns the page in the format with this content type. */
-    public String text(State now, List<Shortage> fullNow, String contentType) {
+    String text(State now, List<Shortage> fullNow, JobScan.Found jobsNow, String contentType) {
+        jobs = jobsNow;
         full = fullNow;
         state = now;
         listNodes();
         return registry.scrape(contentType);
+    }
+
+    private GaugeSnapshot snapshot(JobMetric metric) {
+        GaugeSnapshot.Builder gauge =
+                GaugeSnapshot.builder().name(metric.meter().replace('.', '_')).help(metric.description());
+        for (JobStatus job : jobs.first()) {
+            gauge.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
+                    .labels(Labels.of(JobMetric.LABEL, job.name()))
+                    .value(metric.of(job))
+                    .build());
+        }
+        return gauge.build();
     }
 
     /** Gives each member a series. Without a cluster, there is one series with an empty name. */

@@ -1,9 +1,13 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.RecordView;
+import io.claviger.kv.Entry;
+import io.claviger.kv.Value;
 import io.claviger.server.access.Caller;
 import io.claviger.server.sequencer.Sequencer;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -34,6 +38,17 @@ record RecordScan(Sequencer sequencer, Caller caller, Executor threads) {
                                 ? CompletableFuture.completedFuture(step.isEmpty())
                                 : visit(prefix, step.get(step.size() - 1).key(), visitor),
                         threads);
+    }
+
+    /** Returns a record as a client gets it. */
+    static Entry entry(RecordView record) {
+        return new Entry(
+                record.key(),
+                Value.bytes(record.value().toArray()),
+                record.version(),
+                record.leftNanos() == Long.MAX_VALUE
+                        ? Optional.empty()
+                        : Optional.of(Duration.ofNanos(record.leftNanos())));
     }
 
     private boolean goesOn(List<RecordView> step, Predicate<RecordView> visitor) {

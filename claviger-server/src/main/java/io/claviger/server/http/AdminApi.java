@@ -4,6 +4,7 @@ import static io.claviger.server.http.RequestFilter.caller;
 
 import io.claviger.server.admin.Console;
 import io.claviger.server.admin.DeniedException;
+import io.claviger.server.admin.JobStates;
 import io.claviger.server.admin.LockFilter;
 import io.claviger.server.admin.LockSort;
 import io.claviger.server.security.Backlog;
@@ -38,6 +39,7 @@ final class AdminApi {
             "/icon.svg",
             "/console.js",
             "/charts.js",
+            "/jobs.js",
             "/lists.js",
             "/lock.js",
             "/overview.js",
@@ -151,6 +153,7 @@ final class AdminApi {
                 API + "jobs",
                 asked(context ->
                         console.jobs(caller(context), text(context, "q"), text(context, "after"), threads(context))));
+        routes.get(API + "job-states", asked(this::jobStates));
         routes.get(
                 API + "records",
                 asked(context -> console.records(
@@ -189,6 +192,15 @@ final class AdminApi {
         return context -> context.future(() -> within(check.get())
                 .exceptionally(failure -> withoutAnswer)
                 .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
+    }
+
+    private CompletionStage<Object> jobStates(Context context) {
+        JobStates jobs = console.jobStates(caller(context), threads(context));
+        String name = text(context, "name");
+        if (!name.isEmpty()) {
+            return jobs.one(name);
+        }
+        return isSet(context, "troubled") ? jobs.troubled() : jobs.page(text(context, "q"), page(context));
     }
 
     private void metrics(Context context) {

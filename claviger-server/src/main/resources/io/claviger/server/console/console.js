@@ -1,5 +1,6 @@
 // The console: the frame around all views. It shows the admin API of the server that it comes from.
-import {events, jobs, locks, records, sessions} from './lists.js';
+import {job, jobs} from './jobs.js';
+import {events, locks, records, sessions} from './lists.js';
 import {Release, lock} from './lock.js';
 import {overview} from './overview.js';
 import {Copy, Roles} from './parts.js';
@@ -11,8 +12,10 @@ import {clock, shown} from './text.js';
 /**
  * A view has the path of its request, its content and the command that shows the same. A list also names the field with
  * its rows, and their key. A view that needs a role has a denial, which is empty if the caller has the role.
+ * `extra` is the path of a second request, for which the view does not wait.
  */
-const views = {overview, locks, lock, jobs, sessions, records, server, events};
+const views = {overview, locks, lock, jobs, job, sessions, records, server, events};
+const PARENTS = {lock: 'locks', job: 'jobs'};
 const KEYS = [['/', 'search'], ['j k', 'move'], ['↵', 'open'], ['esc', 'back']];
 const root = document.documentElement;
 
@@ -67,7 +70,7 @@ function Caller() {
 }
 
 function Header() {
-  const current = state.route.view === 'lock' ? 'locks' : state.route.view;
+  const current = PARENTS[state.route.view] ?? state.route.view;
   const tabs = Object.entries(views).filter(([, {tab, denial}]) => tab && !(state.me && denial?.())).map(([name, {tab}]) =>
     html`<a href=${'#/' + (name === 'overview' ? '' : name)} aria-current=${name === current ? 'page' : undefined}>
       ${typeof tab === 'function' ? tab() : tab}</a>`);
@@ -128,7 +131,7 @@ function move(step) {
 function leave(target) {
   searched = null;
   if (target !== document.body) target.blur();
-  else if (state.route.view === 'lock') history.length > 1 ? history.back() : location.hash = '#/locks';
+  else if (PARENTS[state.route.view]) history.length > 1 ? history.back() : location.hash = '#/' + PARENTS[state.route.view];
 }
 
 addEventListener('keydown', event => {

@@ -1,16 +1,8 @@
-// The lists: locks, jobs, sessions, records and events. The server searches, sorts and pages.
-import {Chip, Command, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Search, Table, Who, isAdministrator, unlessReadsAll, url} from './parts.js';
+// The lists: locks, sessions, records and events. The server searches, sorts and pages.
+import {Chip, Example, First, Lease, Lock, Name, Nothing, Onward, Pager, Revoked, Table, Top, Who, parameter, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {PAGE, began, lasting, load, now, state, to, toLock, update} from './state.js';
-import {clock, command, count, details, many, person, plain, shown, size, span, stamp, whole} from './text.js';
-
-const parameter = key => state.route.p.get(key) ?? '';
-
-/** The beginning of a list: its title, the search field and the filters. */
-const Top = ({title, label, children, end}) => html`<div class="top"><h1>${title}</h1><${Search} label=${label} />
-  <div class="chips">${children}</div>${end}</div>`;
-
-const Example = ({text}) => isAdministrator() && html`<${Command} text=${text} />`;
+import {clock, command, count, details, many, person, plain, shown, size, stamp, whole} from './text.js';
 
 /** The denial of a view that would always be empty without the role read. */
 const unlessReadsSome = what => () => state.me.reads_some ? '' : `To see ${what}, an identity needs the role read`;
@@ -67,50 +59,6 @@ export const locks = {
           order('waiters', 'Waiters', 'num'), ['num w2', 'Token']]}>
       <tbody>${data.locks.map(lock => html`<${LockRow} key=${lock.name} lock=${lock} />`)}</tbody><//>
       <${Pager} found=${data.found} />`;
-  },
-};
-
-// ---------- Run-once jobs
-
-const STATE_STYLES = {running: 'wait', failed: 'bad', abandoned: 'bad'};
-
-function RunRow({name, run, first}) {
-  const took = run.duration_seconds != null ? span(run.duration_seconds * 1000)
-    : run.state === 'running' ? whole(now() - run.started_millis) : '';
-  // Any client can write a record, also with a time that no calendar has.
-  const started = new Date(run.started_millis);
-  return html`<tr data-row=${first || undefined}>
-    <td>${first && html`<${Lock} name=${name} />`}
-      <div class="under one">${shown(run.key)} on ${shown(run.host)}</div>
-      <div class="under one">attempt ${count(run.attempts)}${took && ', ' + took}</div></td>
-    <td class="w1"><${Name} text=${run.key} /></td>
-    <td class=${STATE_STYLES[run.state]}>${run.state}${run.exit_status > 0 && ` (${run.exit_status})`}</td>
-    <td class="w1" title=${run.host}>${shown(run.host)}</td><td class="num w1">${count(run.attempts)}</td>
-    <td class="dim w2" title=${started.toJSON()}>${started.toJSON() && stamp(run.started_millis, now())}</td>
-    <td class="num w1">${took}</td></tr>`;
-}
-
-export const jobs = {
-  tab: 'Jobs',
-  path: ({p}) => 'jobs?' + p,
-  list: 'jobs',
-  key: 'name',
-  command: () => command('claviger once ls' + url(), parameter('q')),
-  content() {
-    const {data} = state;
-    const top = html`<${Top} title="Jobs" label="First characters of the name">
-      ${!data.complete && html`<span class="wait">Too many runs to read them all. Search for a name.</span>`}<//>`;
-    if (!data.jobs.length) {
-      return html`${top}${parameter('q') ? html`<${Nothing} what="job" where="Only the beginning of the name is searched." />`
-        : html`<div class="center"><h1>No run-once job has run</h1>
-            <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
-            <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
-    }
-    return html`${top}<${Table} columns=${[[''], ['w1', '18%'], ['', 120], ['w1', '18%'], ['w1', 88], ['w2', 128], ['w1', 96]]}
-        head=${[['', 'Job'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['w2', 'Started (UTC)'], ['num w1', 'Duration']]}>
-      ${data.jobs.map(({name, runs}) => html`<tbody key=${name}>
-        ${runs.map((run, i) => html`<${RunRow} key=${run.key} name=${name} run=${run} first=${i === 0} />`)}</tbody>`)}<//>
-      <${Onward} first=${parameter('after')} firstLabel="First page" next=${data.more && {after: data.jobs.at(-1).name}} nextLabel="Next" />`;
   },
 };
 

@@ -1,5 +1,6 @@
 // The first view: which locks block other clients, by the waiting time that they cause.
 import {LockCharts} from './charts.js';
+import {TroubledJobs} from './jobs.js';
 import {First, Lock, Revoked, Roles, Table, Who, url, unlisted} from './parts.js';
 import {html} from './preact.js';
 import {lasting, state, toLock} from './state.js';
@@ -85,17 +86,18 @@ function Tree() {
 export const overview = {
   tab: 'Overview',
   path: () => 'overview?rates_after=' + (state.rates.at(-1)?.time_millis ?? 0),
+  extra: 'job-states?troubled=true',
   list: 'contended',
   key: 'name',
   command: () => (state.me.reads_all ? 'claviger top' : 'claviger ls') + url(),
   content() {
     const {data, rates} = state;
-    if (!data.locks && !rates.some(second => second.grants)) return html`<${First} />`;
+    if (!data.locks && !rates.some(second => second.grants)) return html`<${TroubledJobs} /><${First} />`;
     const all = state.me.reads_all;
     const held = all ? `${many(data.locks, 'lock is', 'locks are')} held. ${many(data.sessions, 'session is', 'sessions are')} open.`
       : `${many(data.locks, 'lock')} that ${state.me.name} may see ${data.locks === 1 ? 'is' : 'are'} held.`;
     const hidden = data.contended_locks - data.contended.length;
-    return html`<div class="split"><div>
+    return html`<div class="split"><div><${TroubledJobs} />
       <h1 class="lead">${data.waiters ? `${many(data.waiters, 'client waits', 'clients wait')} for ${many(data.contended_locks, 'lock')}`
         : 'No client waits for a lock'}</h1>
       <p class="sub">${data.locks ? held : 'No lock is held now.'}</p>

@@ -58,6 +58,14 @@ export const Search = ({label}) => html`<input class="field" id="search" type="s
   maxlength="1000" placeholder=${label} aria-label=${label} value=${state.route.p.get('q') ?? ''}
   oninput=${event => search(event.target.value)} />`;
 
+export const parameter = key => state.route.p.get(key) ?? '';
+
+/** The beginning of a list: its title, the search field and the filters. */
+export const Top = ({title, label, children, end}) => html`<div class="top"><h1>${title}</h1><${Search} label=${label} />
+  <div class="chips">${children}</div>${end}</div>`;
+
+export const Example = ({text}) => isAdministrator() && html`<${Command} text=${text} />`;
+
 export const Chip = ({label, n, set, on}) => html`<a class="chip" href=${to(set)} aria-current=${on ? 'true' : undefined}>${label}
   ${n != null && html`<span>${count(n)}</span>`}</a>`;
 

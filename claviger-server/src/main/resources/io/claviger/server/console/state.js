@@ -9,6 +9,7 @@ const POINTER_REST = 5_000;      // after this time, a resting pointer does not 
 export const state = {
   route: null,                   // the name of the view, its argument and its parameters
   data: null,                    // the newest answer for this view, and only for it
+  extra: {},                     // the view's second request: its answer, and when it is repeated
   stale: false,                  // whether the data is for another search
   problem: '',                   // why the server refused the request
   lost: null,                    // since when there is no answer, and when the next try is
@@ -159,7 +160,7 @@ const shortage = () => fetch('/health/serving', {signal: AbortSignal.timeout(PAT
 function become(me) {
   const roles = caller => JSON.stringify([caller?.name, caller?.allow]);
   if (roles(me) !== roles(state.me)) {
-    Object.assign(state, {data: null, dialog: null, denied: '', server: null, rates: []});
+    Object.assign(state, {data: null, extra: {}, dialog: null, denied: '', server: null, rates: []});
   }
   state.me = me;
 }
@@ -171,6 +172,17 @@ function deny(message) {
   update();
 }
 
+/** Repeats the second request of a view at its own pace. The main request reports a lost connection. */
+async function fetchExtra(path, extra) {
+  const begun = performance.now();
+  if (begun < extra.next) return;
+  const first = extra.next === undefined;
+  extra.next = Infinity;
+  extra.answer = await ask(path).catch(() => extra.answer);
+  extra.next = begun + 20 * (performance.now() - begun);
+  if (first) update();
+}
+
 /** Asks for the caller's roles, and then for the data of a view. */
 async function fetchView(asked) {
   // The access file may change at any time. Without one, the roles change only with a restart.
@@ -180,6 +192,7 @@ async function fetchView(asked) {
   const view = views[asked.view];
   const denial = state.denied || view.denial?.();
   if (denial) return deny(denial);
+  if (view.extra) fetchExtra(view.extra, state.extra);
   const [answer, server, full] = await Promise.all([
     ask(view.path(asked)),
     me.reads_all ? state.server ?? ask('server?rates_after=' + Number.MAX_SAFE_INTEGER) : null,
@@ -263,7 +276,7 @@ function steady(old, fresh) {
 // ---------- Start
 
 function open() {
-  Object.assign(state, {route: read(), data: null, stale: false, problem: '', denied: '', paused: false, unseen: 0, dialog: null, picked: null});
+  Object.assign(state, {route: read(), data: null, extra: {}, stale: false, problem: '', denied: '', paused: false, unseen: 0, dialog: null, picked: null});
   load();
 }
 

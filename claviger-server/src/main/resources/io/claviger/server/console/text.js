@@ -30,7 +30,7 @@ export const clock = time => new Date(time).toISOString().slice(11, 19);
 /** The time of an event in UTC, with the day of the week or the date if that is not today. */
 export function stamp(time, now) {
   if (Math.floor(time / DAY) === Math.floor(now / DAY)) return clock(time);
-  const day = now - time < 6 * DAY ? {weekday: 'short'} : {day: 'numeric', month: 'short'};
+  const day = Math.abs(now - time) < 6 * DAY ? {weekday: 'short'} : {day: 'numeric', month: 'short'};
   return `${new Date(time).toLocaleDateString('en-GB', {...day, timeZone: 'UTC'})} ${clock(time).slice(0, 5)}`;
 }
 

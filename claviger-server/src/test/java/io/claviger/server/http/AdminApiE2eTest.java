@@ -341,7 +341,7 @@ class AdminApiE2eTest {
         paths.keySet().stream()
                 .filter(path -> AdminApi.has(path) && !Calls.has(path))
                 .forEach(described::add);
-        assertThat(described).hasSize(14).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
+        assertThat(described).hasSize(15).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {
             if (path.startsWith("/api/") && paths.getAsJsonObject(path).has("get")) {
                 JsonElement properties = paths.getAsJsonObject(path)

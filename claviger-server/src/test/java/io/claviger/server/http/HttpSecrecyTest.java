@@ -31,7 +31,8 @@ class HttpSecrecyTest {
     private static final String SECRET = "secret-";
     private static final String OWNER = SECRET + "owner";
     private static final String TEAM = "team";
-    private static final String RUN = "format=1&attempts=1&host=HOST&token=7&state=failed&started_ms=1";
+    private static final String RUN = "format=1&attempts=1&host=HOST&token=7&state=failed&started_ms=1"
+            + "&schedule=&zone=&scheduled_ms=0&next_ms=2&due_ms=3";
 
     /** The hidden names sort before the visible ones, and fill more than a page. */
     private static final int MANY = Console.PAGE + 5;
@@ -46,6 +47,9 @@ class HttpSecrecyTest {
             "records?after=a",
             "jobs",
             "jobs?q=s",
+            "job-states",
+            "job-states?troubled=true",
+            "job-states?name=" + SECRET + "0",
             "events",
             "events?q=secret",
             "events?problems=true",
@@ -93,7 +97,7 @@ class HttpSecrecyTest {
             acquire(waiter, name);
             acquire(holder, DerivedNames.itemLock(name, prefix + "item"));
             for (String key : List.of(name, DerivedNames.poolRecord(name), DerivedNames.onceRecord(name, "day"))) {
-                assertThat(http.send("PUT", "/api/v1/record?key=" + key, RUN.replace("HOST", name))
+                assertThat(http.send("PUT", "/api/v1/record?ttl=9000&key=" + key, RUN.replace("HOST", name))
                                 .statusCode())
                         .isEqualTo(204);
             }
@@ -126,7 +130,15 @@ class HttpSecrecyTest {
     void S14_noAnswerHasAByteOfAnotherIdentity() {
         fill(OWNER, SECRET, 3);
         fill(TEAM, "team/", 3);
-        for (String list : List.of("locks", "records", "jobs", "events", "overview", "sessions")) {
+        for (String list : List.of(
+                "locks",
+                "records",
+                "jobs",
+                "job-states",
+                "job-states?troubled=true",
+                "events",
+                "overview",
+                "sessions")) {
             assertThat(get("both", list).toString()).as(list).contains(SECRET);
         }
         for (Route row : Route.all()) {

@@ -41,6 +41,7 @@ class MonitoringFilesE2eTest {
 
     private static Set<String> exported() {
         try (RestServer server = RestServer.withConsole(ServerConfig.builder())) {
+            JobStatesE2eTest.putRun(server, "backup", "succeeded", 0);
             return metrics(server.client().send("GET", "/metrics", "").body());
         }
     }

@@ -67,6 +67,7 @@ record Route(String route, int status, Set<String> allowed, String query, String
                 row("GET /api/v1/overview", 200, IDENTITIES, ""),
                 row("GET /api/v1/locks", 200, IDENTITIES, ""),
                 row("GET /api/v1/jobs", 200, IDENTITIES, ""),
+                row("GET /api/v1/job-states", 200, IDENTITIES, ""),
                 row("GET /api/v1/records", 200, IDENTITIES, ""),
                 row("GET /api/v1/events", 200, IDENTITIES, ""),
                 row("GET /api/v1/events", 200, READ, "?lock=NAME"),

@@ -138,7 +138,9 @@ class ConsoleE2eTest extends BrowserTest {
         try (Lease first = migrate.lock().acquire()) {
             ((Attempt) migrate.begin(first).join()).exited(3).join();
         }
-        Locator run = page.locator("tbody").filter(new Locator.FilterOptions().setHasText("migrate"));
+        assertShows(main(), "<b>nightly</b>");
+        visit("job/migrate");
+        Locator run = main();
         assertShows(run, "failed (3)");
         try (Lease second = migrate.lock().acquire()) {
             migrate.begin(second).join();
@@ -147,6 +149,7 @@ class ConsoleE2eTest extends BrowserTest {
             shoot("jobs-running");
         }
         assertShows(run, "abandoned");
+        visit("job/%3Cb%3Enightly%3C%2Fb%3E");
         assertShows(page.locator("tbody").first(), "<img src=x onerror=alert(1)>");
         assertShows(page.locator("tbody").first(), "succeeded");
         assertThat(page.locator("img, b, script:not([src])")).hasCount(0);

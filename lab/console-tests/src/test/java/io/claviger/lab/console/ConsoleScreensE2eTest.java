@@ -30,7 +30,7 @@ class ConsoleScreensE2eTest extends BrowserTest {
         VIEWS.put("lock", List.of("lock/db%2Fmigrate", "claviger why"));
         VIEWS.put("semaphore", List.of("lock/ci%2Fslots", "claviger why"));
         VIEWS.put("free", List.of("lock/nightly", "claviger history"));
-        VIEWS.put("jobs", List.of("jobs", "claviger once ls"));
+        VIEWS.put("jobs", List.of("jobs", "claviger once check"));
         VIEWS.put("sessions", List.of("sessions", "claviger sessions"));
         VIEWS.put("records", List.of("records", "claviger kv list"));
         VIEWS.put("server", List.of("server", "claviger status"));

@@ -1,0 +1,46 @@
+package io.claviger.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.LockClient;
+import io.claviger.once.JobRuns;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+class JobMetricsE2eTest {
+    private final MeterRegistry meters = new SimpleMeterRegistry();
+
+    private void await(String meter, Double... values) throws InterruptedException {
+        while (!meters.find(meter).gauges().stream().map(Gauge::value).toList().equals(List.of(values))) {
+            Thread.sleep(5);
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void O14_theGaugesFollowAJob_andAreUnknownWithoutTheBackend() throws InterruptedException {
+        LockClient client = LockClient.connect("local:" + UUID.randomUUID());
+        try (JobMetrics metrics = new JobMetrics(client, Duration.ofMillis(20))) {
+            metrics.bindTo(meters);
+            client.onceAt("backup", Instant.EPOCH, Instant.ofEpochSecond(60)).run(attempt -> {});
+            await("claviger.job.overdue", 1.0);
+            assertThat(meters.get("claviger.job.overdue").gauge().getId().getTag("name"))
+                    .isEqualTo("backup");
+            client.onceAt("backup", Instant.now(), Instant.now().plusSeconds(9_000))
+                    .run(attempt -> {});
+            await("claviger.job.overdue", 0.0);
+            JobRuns.of(client).forgetAll("backup");
+            await("claviger.job.overdue");
+            await("claviger.jobs.omitted", 0.0);
+            client.close();
+            await("claviger.jobs.omitted", Double.NaN);
+        }
+    }
+}

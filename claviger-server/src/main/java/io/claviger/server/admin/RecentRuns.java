@@ -1,0 +1,105 @@
+package io.claviger.server.admin;
+
+import io.claviger.internal.DerivedNames;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobStatus;
+import io.claviger.once.Occurrence;
+import io.claviger.once.RunRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+
+/** One search for the last 30 runs of a job, including those that were due and have no record. */
+final class RecentRuns {
+    /** Schedules whose gaps are equal. Of any other, the server knows only the first missed time after a run. */
+    private static final Pattern REGULAR =
+            Pattern.compile("hour|day|week|(\\*(/\\d+)?|\\d+)( \\*){4}|\\d+ \\d+ \\* \\* [*\\d]");
+
+    private final JobStatus job;
+    private final Instant now = Instant.now();
+    private final NavigableSet<RunRecord> last = new TreeSet<>(RunRecord.order(now));
+    private int visited;
+
+    RecentRuns(JobStatus job) {
+        this.job = job;
+    }
+
+    /** Returns the runs, the newest first. */
+    CompletionStage<List<JobSearch.Run>> read(RecordScan records) {
+        String prefix = DerivedNames.onceRecord(job.name(), "");
+        return records.visit(prefix, "", record -> {
+                    if (record.key().indexOf('/', prefix.length()) < 0) {
+                        RunRecord.of(RecordScan.entry(record)).ifPresent(this::add);
+                    }
+                    return ++visited < JobSearch.MAX_RECORDS;
+                })
+                .thenCompose(complete -> records.sequencer().query(machine -> machine.holders(job.name(), 1)))
+                .thenApplyAsync(
+                        holders -> list(holders.isEmpty() ? -1 : holders.get(0).token()), records.threads());
+    }
+
+    private void add(RunRecord record) {
+        last.add(record);
+        if (last.size() > Occurrence.KEPT_RUNS) {
+            last.pollFirst();
+        }
+    }
+
+    private List<JobSearch.Run> list(long holder) {
+        if (last.isEmpty()) {
+            last.add(new RunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true));
+        }
+        List<JobSearch.Run> runs = new ArrayList<>();
+        job.occurrence()
+                .filter(own -> job.state() == JobStatus.State.OVERDUE && !now.isBefore(own.due()))
+                .ifPresent(own -> runs.addAll(missed(own, Duration.between(own.due(), now))));
+        Optional<Occurrence> later = Optional.empty();
+        for (RunRecord record : last.descendingSet()) {
+            Optional<Occurrence> own = record.occurrence().filter(any -> record.watched());
+            if (own.isPresent() && later.isPresent()) {
+                runs.addAll(missedBetween(own.get(), later.get()));
+            }
+            JobRun run = record.run();
+            runs.add(JobSearch.Run.of(run.token() == holder || run.equals(job.lastRun()) ? run : run.abandoned()));
+            later = own.isPresent() ? own : later;
+        }
+        return runs.stream().limit(Occurrence.KEPT_RUNS).toList();
+    }
+
+    private List<JobSearch.Run> missedBetween(Occurrence earlier, Occurrence later) {
+        if (!earlier.schedule().equals(later.schedule()) || later.start().isBefore(earlier.due())) {
+            return List.of();
+        }
+        // Half a gap keeps daylight saving from adding a run.
+        return missed(
+                earlier,
+                Duration.between(earlier.next(), later.start())
+                        .minus(gap(earlier).dividedBy(2)));
+    }
+
+    /** Returns the time that follows an occurrence, and the further ones within a span after it, the newest first. */
+    private List<JobSearch.Run> missed(Occurrence after, Duration span) {
+        Duration gap = gap(after);
+        boolean isRegular = gap.toSeconds() > 0
+                && REGULAR.matcher(after.schedule()).matches()
+                && last.stream()
+                        .flatMap(record -> record.occurrence().stream())
+                        .allMatch(other -> gap(other).minus(gap).abs().compareTo(gap.dividedBy(10)) < 0);
+        return LongStream.iterate(isRegular ? Math.max(0, span.dividedBy(gap)) : 0, gaps -> gaps >= 0, gaps -> gaps - 1)
+                .limit(Occurrence.KEPT_RUNS)
+                .mapToObj(gaps -> after.next().plus(gap.multipliedBy(gaps)))
+                .map(time -> new JobSearch.Run("", "missed", "", 0, time.toEpochMilli(), null, null))
+                .toList();
+    }
+
+    private static Duration gap(Occurrence occurrence) {
+        return Duration.between(occurrence.start(), occurrence.next());
+    }
+}

@@ -1,0 +1,102 @@
+package io.claviger.lab.console;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.ColorScheme;
+import io.claviger.LockClient;
+import io.claviger.internal.DerivedNames;
+import io.claviger.kv.PutOptions;
+import io.claviger.kv.Value;
+import io.claviger.once.Occurrence;
+import io.claviger.once.Once;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import org.junit.jupiter.api.Test;
+
+/** Shows jobs with a month of runs. */
+class ConsoleJobsE2eTest extends BrowserTest {
+    private final Instant today = Instant.now().minus(Duration.ofHours(14)).truncatedTo(ChronoUnit.HOURS);
+
+    private Instant day(int ago) {
+        return today.minus(Duration.ofDays(ago));
+    }
+
+    /** Writes a run for each letter, until today: succeeded, retried, failed, or none. */
+    private void history(LockClient client, String name, int seconds, String days) {
+        for (int ago = 0; ago < days.length(); ago++) {
+            char kind = days.charAt(days.length() - 1 - ago);
+            Occurrence day = Occurrence.at(day(ago), day(ago - 1));
+            String run = "format=1&token=1&zone=UTC&host=web" + (1 + ago % 3)
+                    + (kind == 'f'
+                            ? "&state=failed&status=1&attempts=3"
+                            : "&state=succeeded&attempts=" + (kind == 'r' ? 2 : 1))
+                    + "&duration_ms=" + seconds * (600 + (ago * ago * 37 + seconds) % 500)
+                    + "&schedule=0+" + today.atOffset(ZoneOffset.UTC).getHour() + "+*+*+*"
+                    + "&started_ms=" + day.start().toEpochMilli() + "&scheduled_ms="
+                    + day.start().toEpochMilli()
+                    + "&next_ms=" + day.next().toEpochMilli() + "&due_ms="
+                    + day.due().toEpochMilli();
+            if (kind != '-') {
+                client.keyValues()
+                        .put(
+                                DerivedNames.onceRecord(name, day.key()),
+                                Value.text(run),
+                                PutOptions.timeToLive(day.retention()));
+            }
+        }
+    }
+
+    @Test
+    void O15_troubledJobsComeFirst_withABarForEachRun() throws Exception {
+        LockClient client = client("cron", "web1");
+        history(client, "backup", 720, "ssssssssssssssrsssssssssssssssssss-");
+        history(client, "invoice", 4, "ssssssssssssssssssssssrssrsrff");
+        history(client, "archive", 95, "ssssssssss--ssssssfsssssssssss");
+        history(client, "reports/daily", 31, "sssssssssss-");
+        history(client, "tenants/3f2b8c1e-77aa-4b0e-9a51-0c6d3e1f9b42/regions/eu-central-1/recount", 2, "s".repeat(30));
+        client.once("migrate", "v42").run(attempt -> {});
+        Once report = client.onceAt("reports/daily", day(0), day(-1));
+        report.begin(report.lock().acquire()).join();
+
+        visit("");
+        assertShows(main(), "1 job is overdue, and 1 job has failed");
+        shootAll("jobs-overview");
+
+        visit("jobs");
+        assertShows(main(), "1 overdue · 1 failed · 1 running · 3 ok");
+        Locator rows = page.locator("tbody tr");
+        assertShows(rows.nth(0), "overdue for 1");
+        assertShows(rows.nth(1), "failed, 3 attempts");
+        assertThat(rows.nth(0).locator(".gauge .bar")).hasCount(30);
+        assertThat(rows.nth(2).locator(".gauge .bars")).hasAttribute("aria-label", "27 succeeded, 1 failed, 2 missed");
+        Locator bars = rows.nth(2).locator(".gauge .bar");
+        assertThat(bars.nth(3).boundingBox().height).isGreaterThan(bars.nth(0).boundingBox().height);
+        shootAll("jobs-states");
+
+        rows.nth(0).locator("td").nth(1).click();
+        assertShows(main(), "This job is overdue");
+        assertThat(rows).hasCount(30);
+        assertShows(rows.first(), "missed");
+        shootAll("jobs-one");
+        client.onceAt("backup", day(0), day(-1)).run(attempt -> {});
+        assertShows(main(), "This job is ok");
+        page.keyboard().press("Escape");
+        assertShows(main(), "1 failed · 1 running · 4 ok");
+    }
+
+    private void shootAll(String name) {
+        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
+        shoot(name + "-dark");
+        page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.LIGHT));
+        shoot(name + "-light");
+        page.setViewportSize(390, 844);
+        assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(390);
+        shoot(name + "-narrow");
+        page.setViewportSize(1280, 860);
+    }
+}
