@@ -89,3 +89,51 @@ tests:
               summary: The state of node b differs from that of the other nodes
               description: Either side may have lost confirmed changes. Run `claviger cluster check`, and see recovery.md.
       - {alertname: ClavigerStateDiffers, eval_time: 12m}
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_job_overdue{instance="lock-1", name="backup"}', values: "0 0 1x9 0x70"}
+      - {series: 'claviger_job_overdue{instance="lock-2", name="backup"}', values: "0 0 1x9 0x70"}
+      - {series: 'claviger_job_failed{name="invoice"}', values: "0 1x80"}
+      - {series: 'claviger_job_failed{name="retried"}', values: "0 1 0x80"}
+      - {series: 'claviger_job_failed{name="poll"}', values: "0x50 1 0 0 1 0 0 1 0 0 1 0x20"}
+      - {series: 'claviger_job_overdue{name="poll"}', values: "0x80"}
+      - {series: 'claviger_job_last_success_timestamp_seconds{name="poll"}', values: "0x80"}
+      - {series: 'claviger_job_failed{name="flaky"}', values: "0x50 1 0 0 1 0 0 1 0 0 1 0x20"}
+      - {series: 'claviger_job_overdue{name="flaky"}', values: "0x80"}
+      - {series: 'claviger_job_last_success_timestamp_seconds{name="flaky"}', values: "0+60x80"}
+      - {series: 'claviger_jobs_omitted{instance="shop-1"}', values: "NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN"}
+      - {series: 'claviger_jobs_omitted{instance="lock-1"}', values: "7x80"}
+    alert_rule_test:
+      - {alertname: ClavigerJobOverdue, eval_time: 2m, exp_alerts: []}
+      - {alertname: ClavigerJobOverdue, eval_time: 13m, exp_alerts: []}
+      - alertname: ClavigerJobOverdue
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, name: backup}
+            exp_annotations:
+              summary: The job backup is overdue
+              description: Its scheduler has not started it, or it hangs. `claviger once check` says since when.
+      - {alertname: ClavigerJobFailed, eval_time: 5m, exp_alerts: []}
+      - alertname: ClavigerJobFailed
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, name: invoice}
+            exp_annotations:
+              summary: The job invoice has failed
+              description: No host has taken over. `claviger once check` names the host and the exit status.
+      - {alertname: ClavigerJobKeepsFailing, eval_time: 55m, exp_alerts: []}
+      - alertname: ClavigerJobKeepsFailing
+        eval_time: 62m
+        exp_alerts:
+          - exp_labels: {severity: critical, name: poll}
+            exp_annotations:
+              summary: The job poll starts, but has not succeeded for an hour
+              description: Each run fails or hangs until the next one. `claviger once ls` lists them.
+      - {alertname: ClavigerJobsUnknown, eval_time: 9m, exp_alerts: []}
+      - alertname: ClavigerJobsUnknown
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: shop-1}
+            exp_annotations:
+              summary: shop-1 cannot read the state of the jobs
+              description: An overdue job would raise no alert. The log of the application has the cause.

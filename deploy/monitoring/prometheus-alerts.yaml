@@ -56,6 +56,41 @@ groups:
           summary: "Clients of {{ $labels.instance }} lost locks"
           description: The server did not hear from them in time. `claviger history` names the locks and the clients.
 
+      - alert: ClavigerJobOverdue
+        expr: max by (job, name) (claviger_job_overdue) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The job {{ $labels.name }} is overdue"
+          description: Its scheduler has not started it, or it hangs. `claviger once check` says since when.
+
+      - alert: ClavigerJobFailed
+        expr: max by (job, name) (claviger_job_failed) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The job {{ $labels.name }} has failed"
+          description: No host has taken over. `claviger once check` names the host and the exit status.
+
+      - alert: ClavigerJobKeepsFailing
+        # Each new attempt of a frequent job resets the two alerts above.
+        expr: >-
+          max by (job, name) (changes(claviger_job_failed[1h]) + changes(claviger_job_overdue[1h])) > 4
+          and time() - max by (job, name) (claviger_job_last_success_timestamp_seconds) > 3600
+        labels: {severity: critical}
+        annotations:
+          summary: "The job {{ $labels.name }} starts, but has not succeeded for an hour"
+          description: Each run fails or hangs until the next one. `claviger once ls` lists them.
+
+      - alert: ClavigerJobsUnknown
+        # Only NaN differs from itself.
+        expr: claviger_jobs_omitted != claviger_jobs_omitted
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the state of the jobs"
+          description: An overdue job would raise no alert. The log of the application has the cause.
+
       - alert: ClavigerLongQueue
         expr: min_over_time(claviger_lock_waiters[30m]) > 0
         labels: {severity: warning}
