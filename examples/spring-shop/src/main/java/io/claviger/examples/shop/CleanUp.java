@@ -15,7 +15,7 @@ public class CleanUp {
     }
 
     @Scheduled(cron = "0 0 3 * * *")
-    @Locked(value = "clean-up", oncePer = "day")
+    @Locked(value = "clean-up", oncePer = "schedule", atMost = "1h")
     public void run() {
         database.sql("DELETE FROM page").update();
     }
