@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,7 +23,7 @@ import software.amazon.awssdk.services.dynamodb.model.Tag;
 import software.amazon.awssdk.services.dynamodb.model.TimeToLiveDescription;
 
 /** Creates, lists and deletes tables of an emulated DynamoDB. */
-@Tag("full") // waits for tables of the emulator
+@org.junit.jupiter.api.Tag("full") // waits for tables of the emulator
 class DynamoTablesE2eTest {
     private final DynamoDbAsyncClient client = Emulator.running().client();
     private final DynamoTables tables = DynamoTables.builder().client(client).open();
