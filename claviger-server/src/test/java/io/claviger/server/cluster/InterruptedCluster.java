@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.io.FileUtils;
 
 /** Three nodes, one of which is held before a step of a snapshot while something happens. */
@@ -187,24 +188,37 @@ final class InterruptedCluster implements AutoCloseable {
             hold(held, step);
             writeUntil(step.name(), reached::isDone);
         } else {
-            b.stop();
-            long stored = b.log().nodes().get(1).entry();
-            writeUntil("a short journal", () -> a.log().firstEntry() > stored + 2);
-            lead(a);
-            // The start itself loads a snapshot.
-            RaftLog returning = open(b);
-            CompletableFuture<Void> closed = pauseNetwork(b);
-            returning.resume(TestNode.GROUP);
-            hold(held, step);
-            closed.complete(null);
-            await(step.name(), () -> {
-                if (c.log().leads() && !reached.isDone()) {
-                    c.log().passLeadershipOn();
-                }
-                return reached.isDone();
-            });
+            while (!reached.isDone()) {
+                beginTransfer(held, step);
+            }
         }
         happen(interruption, held, isLeader ? b : a);
+    }
+
+    /** Lets b need the snapshot of a. After an unplanned election, b can catch up at c instead, without reaching the step. */
+    private void beginTransfer(TestNode held, SnapshotStep step) throws Exception {
+        b.stop();
+        long stored = b.log().nodes().get(1).entry();
+        writeUntil("a short journal", () -> a.log().firstEntry() > stored + 2);
+        lead(a);
+        // The start itself loads a snapshot.
+        RaftLog returning = open(b);
+        CompletableFuture<Void> closed = pauseNetwork(b);
+        returning.resume(TestNode.GROUP);
+        hold(held, step);
+        closed.complete(null);
+        AtomicBoolean cHasLed = new AtomicBoolean();
+        await(step.name(), () -> {
+            if (c.log().leads() && !reached.isDone()) {
+                cHasLed.set(true);
+                c.log().passLeadershipOn();
+            }
+            return reached.isDone()
+                    || (cHasLed.get() && b.log().lastStored() >= c.log().lastStored());
+        });
+        if (!reached.isDone()) {
+            held.steps = SnapshotStep.Listener.NONE;
+        }
     }
 
     /** On a busy machine, the leader can change meanwhile. */
