@@ -137,7 +137,7 @@
     <module.name>io.claviger.cli</module.name>
     <distribution>${project.basedir}/target/claviger-dist</distribution>
     <buildStarted>${maven.build.timestamp}</buildStarted>
-    <!-- This module is the last to end, so it has the machine to itself. -->
+    <!-- The tests of programs often wait. -->
     <test.jvms>3</test.jvms>
   </properties>
 
@@ -181,6 +181,8 @@
           <execution>
             <id>default-test</id>
             <configuration>
+              <!-- These tests hardly wait. -->
+              <forkCount>1</forkCount>
               <excludes>
                 <exclude>**/*E2eTest.java</exclude>
               </excludes>
