@@ -305,9 +305,16 @@ public final class Dynalock implements AutoCloseable {
     private OptionalLong write(String key, OptionalLong expected, RecordChange change) {
         requireOpen();
         DynamoKeyValues.checkKey(key);
-        return Callbacks.join(
-                new RecordWrite(table, backend.time(), backend.random(), key, expected, change, Optional.empty())
-                        .begin());
+        return Callbacks.join(new RecordWrite(
+                        table,
+                        backend.time(),
+                        backend::onLoopAfter,
+                        backend.random(),
+                        key,
+                        expected,
+                        change,
+                        Optional.empty())
+                .begin());
     }
 
     private Optional<KVPair> find(String key, ReadOption... options) {

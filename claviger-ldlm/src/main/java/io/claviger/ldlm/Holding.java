@@ -1,7 +1,5 @@
 package io.claviger.ldlm;
 
-import static io.claviger.ldlm.LdlmCalls.LOG;
-
 import io.claviger.LossReason;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.RenewRequest;
@@ -308,7 +306,10 @@ final class Holding {
         long delay = Math.min(
                 locks.settings().retryDelay().toNanos(),
                 held.lockTimeout().dividedBy(RETRY_PART).toNanos());
-        LOG.log(System.Logger.Level.WARNING, () -> failure.getMessage() + "; tried again while time remains");
+        LdlmCalls.log(
+                locks.settings(),
+                System.Logger.Level.WARNING,
+                () -> failure.getMessage() + "; tried again while time remains");
         scheduleNext(isRetriedAtOnce ? 0 : delay);
         isRetriedAtOnce = false;
     }
@@ -367,11 +368,12 @@ final class Holding {
             isExpected = reason == LossReason.CLIENT_CLOSED || (reason == LossReason.EXPIRED && !isRenewedHere);
         }
         locks.forget(this);
-        LOG.log(
-                isExpected ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-                () -> "the lock '" + key.name() + "' is lost: " + reason);
         told.forEach(listener -> tell(listener, reason));
         tell(why -> locks.settings().onLost().accept(lock, why), reason);
+        LdlmCalls.log(
+                locks.settings(),
+                isExpected ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
+                () -> "the lock '" + key.name() + "' is lost: " + reason);
     }
 
     private void tell(Consumer<LossReason> listener, LossReason reason) {

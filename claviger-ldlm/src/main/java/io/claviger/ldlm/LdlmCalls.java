@@ -1,11 +1,13 @@
 package io.claviger.ldlm;
 
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.TimeSource;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,11 @@ final class LdlmCalls {
      * newer server.
      */
     private volatile boolean isOldServer;
+
+    /** Logs on the client's executor. A handler can block, and the calling thread may have losses to report (S7). */
+    static void log(LdlmSettings settings, System.Logger.Level level, Supplier<String> message) {
+        Callbacks.run(settings.executor(), () -> LOG.log(level, message));
+    }
 
     LdlmCalls(LdlmSettings settings, LdlmWire wire, TimeSource time) {
         this.settings = settings;

@@ -201,7 +201,8 @@ final class LdlmLocks {
     void unlockQuietly(LockKey key) {
         unlockAtServer(key).whenComplete((done, failure) -> {
             if (failure != null) {
-                LdlmCalls.LOG.log(
+                LdlmCalls.log(
+                        settings(),
                         System.Logger.Level.DEBUG,
                         () -> "'" + key.name() + "' was not released: " + failure.getMessage());
             }

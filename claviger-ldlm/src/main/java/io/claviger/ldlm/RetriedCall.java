@@ -1,7 +1,5 @@
 package io.claviger.ldlm;
 
-import static io.claviger.ldlm.LdlmCalls.LOG;
-
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource.Timer;
 import io.grpc.MethodDescriptor;
@@ -98,7 +96,8 @@ final class RetriedCall<Q, R> {
             return;
         }
         Duration delay = calls.settings().retryDelay();
-        LOG.log(
+        LdlmCalls.log(
+                calls.settings(),
                 System.Logger.Level.WARNING,
                 () -> "could not " + rpc.what() + ": "
                         + CallFailure.of(calls.settings().server(), status).message() + "; retry " + failed

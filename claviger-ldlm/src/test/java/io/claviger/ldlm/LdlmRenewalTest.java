@@ -8,6 +8,7 @@ import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.RenewRequest;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -371,5 +372,21 @@ class LdlmRenewalTest extends ScriptedFixture {
                 .isInstanceOf(LdlmRefusedException.class)
                 .hasMessageContaining("is it a server of LDLM?");
         assertThat(server.methods()).containsExactly("Renew", "RefreshLock");
+    }
+
+    @Test
+    void S7_theTimersLeaveTheLogToTheExecutor() throws Exception {
+        List<Runnable> tasks = new ArrayList<>();
+        LdlmSettings settings =
+                LdlmClient.builder("localhost").executor(tasks::add).settings();
+        try (LdlmClient own = new LdlmClient(settings, new LdlmLocks(settings, server, time))) {
+            LdlmLock lock = own.lock("x", lockTimeout(30));
+            server.thenAnswer(ScriptedServer.refusal(0, "lock does not exist or invalid key"));
+            pass(10);
+            assertThat(lock.isLocked()).isFalse();
+            assertThat(logged()).isEmpty();
+            List.copyOf(tasks).forEach(Runnable::run);
+            assertThat(logged()).containsExactly("WARNING the lock 'x' is lost: RELEASED");
+        }
     }
 }

@@ -285,7 +285,8 @@ public final class DynamoBackend implements LockBackend {
         loop.execute(task);
     }
 
-    TimeSource.Timer onLoopAfter(Runnable task, long delayNanos) {
+    /** Runs a task on the loop after a delay. The SDK may block while it fetches credentials, which the timers' thread must not (S7). */
+    public TimeSource.Timer onLoopAfter(Runnable task, long delayNanos) {
         return time.schedule(() -> loop.execute(task), delayNanos);
     }
 

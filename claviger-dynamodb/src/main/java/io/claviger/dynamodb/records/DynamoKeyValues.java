@@ -95,7 +95,9 @@ public final class DynamoKeyValues implements KeyValueBackend {
 
     private CompletableFuture<OptionalLong> begin(
             String key, OptionalLong expected, RecordChange change, Optional<RecordWrite.Guarded> guard) {
-        return new RecordWrite(table, backend.time(), backend.random(), key, expected, change, guard).begin();
+        return new RecordWrite(
+                        table, backend.time(), backend::onLoopAfter, backend.random(), key, expected, change, guard)
+                .begin();
     }
 
     // ------------------------------------------------------------------------------------------ guards

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -45,6 +46,7 @@ public final class RecordWrite {
     private final CompletableFuture<OptionalLong> outcome = new CompletableFuture<>();
     private final RecordTable table;
     private final TimeSource time;
+    private final ObjLongConsumer<Runnable> later;
     private final RandomSource random;
     private final String key;
     private final OptionalLong expected;
@@ -70,6 +72,7 @@ public final class RecordWrite {
     public RecordWrite(
             RecordTable table,
             TimeSource time,
+            ObjLongConsumer<Runnable> later,
             RandomSource random,
             String key,
             OptionalLong expected,
@@ -77,6 +80,7 @@ public final class RecordWrite {
             Optional<Guarded> guard) {
         this.table = table;
         this.time = time;
+        this.later = later;
         this.random = random;
         this.key = key;
         this.expected = expected;
@@ -221,13 +225,13 @@ public final class RecordWrite {
         } else if (isTimeOver()) {
             fail(new UnavailableException("'" + key + "' was not written: others write it all the time"));
         } else {
-            time.schedule(this::look, PollBudget.pauseNanos(1, random));
+            later.accept(this::look, PollBudget.pauseNanos(1, random));
         }
     }
 
     private void failed(Outcome.Failed why, Runnable again) {
         if (why.kind() != Outcome.Kind.HOPELESS && !isTimeOver()) {
-            time.schedule(again, PollBudget.pauseNanos(++failures, random));
+            later.accept(again, PollBudget.pauseNanos(++failures, random));
         } else if (unanswered) {
             fail(new IndeterminateException("'" + key + "' was perhaps written: " + why.message()));
         } else if (why.kind() == Outcome.Kind.HOPELESS) {

@@ -1,0 +1,55 @@
+package io.claviger.dynamodb.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.LockClient;
+import io.claviger.dynamodb.DynamoConfig;
+import io.claviger.dynamodb.items.DynalockLayout;
+import io.claviger.dynamodb.items.DynalockRecord;
+import io.claviger.dynamodb.items.MemoryItems;
+import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.RecordTable;
+import io.claviger.dynamodb.locks.DirectLoop;
+import io.claviger.dynamodb.locks.DynamoBackend;
+import io.claviger.dynamodb.locks.DynamoSettings;
+import io.claviger.dynamodb.locks.RoughTable;
+import io.claviger.dynamodb.locks.SeededRandom;
+import io.claviger.kv.Value;
+import io.claviger.test.VirtualTime;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class RecordRetryTest {
+    @Test
+    void S7_aRetryCallsTheSdkOnTheLoop_andNotInTheThreadOfTheTimers() {
+        VirtualTime time = new VirtualTime();
+        DirectLoop loop = new DirectLoop();
+        List<Boolean> onLoop = new ArrayList<>();
+        RecordTable throttled = (RecordTable) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {RecordTable.class}, (proxy, method, arguments) -> {
+                    onLoop.add(loop.isCurrent());
+                    return CompletableFuture.completedFuture(new Outcome.Failed(Outcome.Kind.NOT_DONE, "throttled"));
+                });
+        try (LockClient client = LockClient.over(new DynamoBackend(
+                new DynamoSettings("client", DynamoConfig.DEFAULT_LEASE.toNanos(), 5, Runnable::run),
+                new RoughTable(new MemoryItems(DynalockRecord.ID), time),
+                new DynalockLayout(time, true),
+                time,
+                loop,
+                new SeededRandom(1),
+                Optional.of(DynamoKeyValues.over(throttled))))) {
+            CompletableFuture<?> write = client.keyValues().putAsync("k", Value.text("v"));
+            onLoop.clear();
+
+            time.advance(Duration.ofMinutes(5));
+
+            assertThat(write).isCompletedExceptionally();
+            assertThat(onLoop).containsOnly(true);
+        }
+    }
+}
