@@ -7,6 +7,7 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import io.claviger.wire.Request;
@@ -272,6 +273,18 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
         }
 
+        @Override
+        public void requestsFailed(String message) {
+            if (isCurrent()) {
+                List<PendingRequest> failed;
+                synchronized (ClientSession.this) {
+                    failed = queue.unanswered();
+                }
+                PendingRequest.fail(failed, Cause.UNREACHABLE, message);
+                over(LossReason.SESSION_LOST);
+            }
+        }
+
         private boolean isCurrent() {
             synchronized (ClientSession.this) {
                 return incoming == this;
@@ -506,14 +519,16 @@ final class ClientSession implements Outbox, Reconnection.Target {
      * Otherwise the server would keep those permits for as long as this client lives (L3).
      */
     @Override
-    public void failStale(long limitNanos, String trouble) {
+    public void failStale(long limitNanos, Connector.Ending trouble) {
+        boolean paused = trouble.reason() == ConnectFailure.PAUSED;
         List<PendingRequest> stale;
         synchronized (this) {
             stale = queue.takeStale(
                     request -> request.asked.elapsedNanos(time) >= limitNanos,
+                    request -> request.answer.outlasts(request.asked.elapsedNanos(time), paused),
                     request -> id != 0 && request.givesBack());
         }
-        PendingRequest.fail(stale, Cause.UNREACHABLE, trouble);
+        PendingRequest.fail(stale, Cause.UNREACHABLE, trouble.trouble());
     }
 
     @Override

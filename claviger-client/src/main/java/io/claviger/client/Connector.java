@@ -50,6 +50,14 @@ public interface Connector extends AutoCloseable {
         return 2;
     }
 
+    /**
+     * Returns how long a request that has waited in a queue outlasts its session while no server can be reached. A cluster fails over within a
+     * session, but a database may take minutes.
+     */
+    default long failoverNanos() {
+        return 0;
+    }
+
     /** Returns the name of a server in messages. */
     default String describe(ServerAddress server) {
         return server.toString();
@@ -82,6 +90,9 @@ public interface Connector extends AutoCloseable {
         /** Called if a waiting request was granted and lost before the client could be told. The client then sends it again. */
         default void waiterEnded() {}
 
+        /** Called if the unanswered requests fail on every connection. They then end with their session, and the client opens another one. */
+        default void requestsFailed(String message) {}
+
         /** Called last, when the connection has ended. */
         void ended(Ending ending);
     }
@@ -92,7 +103,7 @@ public interface Connector extends AutoCloseable {
      * @param refused whether another attempt is useless: wrong password, wrong certificate, another protocol
      * @param message one line that names the server and the problem
      * @param reason the problem, for code that decides by it
-     * @param full whether the server answered, but has no room for this client now
+     * @param full whether the server answered, but cannot serve this client now
      * @param stranger whether the refusal is not the word of a Claviger server, but another protocol or a failure of TLS. It is useless
      *     to try again at once, but a proxy, an address or a certificate may be right again later
      */

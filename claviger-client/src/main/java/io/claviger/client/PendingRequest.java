@@ -22,6 +22,16 @@ final class PendingRequest {
 
         /** Called when no response will come. */
         void failed(Failure failure);
+
+        /**
+         * Returns whether the request goes on waiting, although it could not be sent within the connect timeout. Unlike the other methods, it
+         * is called under the session's monitor.
+         *
+         * @param paused whether the server answers, and will grant again after its pause
+         */
+        default boolean outlasts(long unsentNanos, boolean paused) {
+            return false;
+        }
     }
 
     /** Receives the outcome of a command. */

@@ -47,6 +47,9 @@ final class RemoteRequest implements ClaimHandle {
     private final LeaseTime leaseTime;
     private final CompletableFuture<Optional<Lease>> outcome;
 
+    /** Whether the request has waited, in a queue or for the end of a pause. It then outlasts a failover (P7). */
+    private volatile boolean waiter;
+
     /** All fields below are guarded by this. */
     private State state = State.WAITING;
 
@@ -164,8 +167,18 @@ final class RemoteRequest implements ClaimHandle {
         @Override
         public void failed(PendingRequest.Failure failure) {
             if (failure.cause() != Cause.SESSION_OVER) {
-                unreachable(failure);
+                unanswered(failure);
             }
+        }
+
+        @Override
+        public boolean outlasts(long unsentNanos, boolean paused) {
+            if (paused && !request.isTry()) {
+                waiter = true;
+            }
+            return waiter
+                    && !outcome.isDone()
+                    && (paused || unsentNanos < context.connector().failoverNanos());
         }
     }
 
@@ -221,6 +234,7 @@ final class RemoteRequest implements ClaimHandle {
         if (event instanceof Event.Granted granted) {
             granted(granted.token(), sent);
         } else if (event instanceof Event.Queued) {
+            waiter = true;
             synchronized (this) {
                 queued = true;
             }
@@ -290,7 +304,7 @@ final class RemoteRequest implements ClaimHandle {
             @Override
             public void failed(PendingRequest.Failure failure) {
                 if (failure.cause() != Cause.SESSION_OVER) {
-                    unreachable(failure);
+                    unanswered(failure);
                 }
             }
         });
@@ -477,9 +491,15 @@ final class RemoteRequest implements ClaimHandle {
         }
     }
 
-    /** Fails the request. If the server may know the request, it is also withdrawn, so that it does not stay in the queue there. */
     @Override
     public void unreachable(PendingRequest.Failure failure) {
+        if (!waiter || context.connector().failoverNanos() == 0) {
+            unanswered(failure);
+        }
+    }
+
+    /** Fails the request. If the server may know the request, it is also withdrawn, so that it does not stay in the queue there. */
+    private void unanswered(PendingRequest.Failure failure) {
         boolean known;
         synchronized (this) {
             if (state != State.WAITING) {

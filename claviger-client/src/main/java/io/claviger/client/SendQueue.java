@@ -128,6 +128,10 @@ final class SendQueue {
         return !unsent.isEmpty() || unanswered.floor() + 1 < unanswered.nextNumber();
     }
 
+    List<PendingRequest> unanswered() {
+        return unanswered.all();
+    }
+
     boolean hasNext() {
         return !unnumbered.isEmpty() || !resend.isEmpty() || (!unsent.isEmpty() && takesUnsent());
     }
@@ -219,14 +223,19 @@ final class SendQueue {
     /**
      * Removes the requests that have waited too long to be sent, except those that must be kept.
      *
+     * @param waits selects requests that neither leave nor fail
      * @return the requests to report as failed; kept requests may be among them
      */
-    List<PendingRequest> takeStale(Predicate<PendingRequest> isStale, Predicate<PendingRequest> isKept) {
+    List<PendingRequest> takeStale(
+            Predicate<PendingRequest> isStale, Predicate<PendingRequest> waits, Predicate<PendingRequest> isKept) {
         List<PendingRequest> stale = new ArrayList<>();
         for (Iterator<PendingRequest> oldest = unsent.iterator(); oldest.hasNext(); ) {
             PendingRequest request = oldest.next();
             if (!isStale.test(request)) {
                 break;
+            }
+            if (waits.test(request)) {
+                continue;
             }
             boolean kept = isKept.test(request);
             if (!kept) {

@@ -41,6 +41,6 @@ interface SessionListener {
     /** Called when the session and all its grants have ended. Waiting requests must be sent again, in the next session. */
     void sessionOver(LossReason reason);
 
-    /** Called when no session could be opened for too long. All waiting requests fail. */
+    /** Called when no session could be opened for too long. Waiting requests fail, unless they outlast a failover. */
     void unreachable(PendingRequest.Failure failure);
 }
