@@ -25,6 +25,15 @@ class Database:
         script.write_text(printed.expect(0, "claviger schema"), "utf-8")
         self.psql("--file", script)
 
+    def pass_as_promoted(self) -> None:
+        """Lets a loaded dump pass as a promoted standby. Since version 2, a restore ends the sessions even without a pause (P3)."""
+        self.psql("--command", """DO $$ BEGIN IF to_regclass('claviger.origin') IS NOT NULL THEN
+            SET LOCAL search_path = claviger;
+            UPDATE setting SET lineage = replace(lineage(), '/00000001/', '/00000000/');
+            UPDATE session SET tables = tableoid;
+            PERFORM note_origin(0, '{}');
+        END IF; END $$""")
+
     def dump(self) -> str:
         """Returns the schema with its functions and rows, without the commands that only newer versions of psql know."""
         lines = self._run("pg_dump", "--no-owner", "--schema", "claviger").split("\n")

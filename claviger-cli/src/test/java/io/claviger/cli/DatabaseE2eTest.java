@@ -159,7 +159,10 @@ class DatabaseE2eTest {
     @Test
     void thePauseAfterAFailOverIsExplainedAndAwaited() throws Exception {
         String url = install("paused", "--grant", "app");
+        run(0, url, "kv put colour blue");
         sql("UPDATE paused.setting SET paused_until = now() + '1 h'");
+        assertThat(run(0, url, "kv get colour")).contains("blue");
+        assertThat(run(0, url, "kv list")).contains("colour");
         InJvm waiting = start(url, "hold --connect-timeout 2s nightly");
         assertThat(run(0, url, "why --connect-timeout 4s nightly")).contains("cannot be granted yet: the locks pause");
         assertThat(run(125, url, "run --no-wait --connect-timeout 3s nightly -- true"))

@@ -28,8 +28,7 @@ final class AdminCalls {
     }
 
     Response open() throws SQLException {
-        // After a failover, this ends the old sessions, which would otherwise be listed.
-        var unused = database.call("commit_sweep");
+        database.recover();
         return new Response.Accepted(Protocol.LEVEL);
     }
 

@@ -29,8 +29,10 @@ final class Database implements AutoCloseable {
      * How to reach the schema.
      *
      * @param listen empty = unless there is a pooler
+     * @param reads whether the client only reads, and so needs no session in the database
      */
-    record Settings(ConnectionSource source, String schema, Optional<Boolean> listen, Duration connectTimeout) {}
+    record Settings(
+            ConnectionSource source, String schema, Optional<Boolean> listen, Duration connectTimeout, boolean reads) {}
 
     /** An array of commands. It is bound as text, because a prepared statement would keep the id of its type over a restore. */
     record Batch(String literal) {}
@@ -46,6 +48,7 @@ final class Database implements AutoCloseable {
     private final int networkTimeoutMillis;
     private boolean listening;
     private boolean pooled = true;
+    private int version;
 
     /** Whether the connection may have another user by now. Guarded by this. */
     private boolean returned;
@@ -89,12 +92,27 @@ final class Database implements AutoCloseable {
                     }
                     return row.getInt(1);
                 });
-        int oldestClient = query("schema_version", row -> row.next() ? row.getInt("oldest_client") : 0);
+        int oldestClient = query("schema_version", row -> {
+            version = row.next() ? row.getInt("version") : 0;
+            return version == 0 ? 0 : row.getInt("oldest_client");
+        });
         if (oldestClient > PostgresSchema.VERSION) {
             throw new Failures.Known(
                     ConnectFailure.SCHEMA_TOO_NEW,
                     "the schema " + schema + " is newer than this client: it needs clients for version " + oldestClient
                             + ", and this one knows version " + PostgresSchema.VERSION + ". Upgrade Claviger");
+        }
+    }
+
+    /** Lets the database handle a failover or a restore, so that queries show no ended sessions. */
+    void recover() throws SQLException {
+        var unused = version < 2 ? call("commit_sweep") : call("commit_resume", 0L, null, 0L);
+    }
+
+    /** Tells the database the last command that it has answered in a session. If it lacks that one, it was restored (P3). */
+    void resume(long session, String secret, long answered) throws SQLException {
+        if (version >= 2) {
+            var unused = call("commit_resume", session, secret, answered);
         }
     }
 
@@ -166,7 +184,10 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Closes the socket, from any thread. A call is never cancelled, because a cancelled wait for the standby reports success. */
+    /**
+     * Closes the socket, from any thread. <b>Blocks</b> while another thread writes to a dead network over TLS. A call is never cancelled,
+     * because a cancelled wait for the standby reports success.
+     */
     synchronized void abort() {
         try {
             if (!returned) {

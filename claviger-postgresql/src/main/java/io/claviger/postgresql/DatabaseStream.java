@@ -13,7 +13,6 @@ import io.claviger.wire.ServerFrame;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,7 +24,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     private static final long LAST_CALLS_NANOS = 2_000_000_000L;
 
     private final Database.Settings settings;
-    private final Patience patience;
+    private final SessionMemory memory;
     private final Executor loop;
     private final Connector.Listener listener;
     private final Inbox inbox = new Inbox();
@@ -33,9 +32,9 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     private final Thread thread = new Thread(this::run, "claviger-postgresql");
     private volatile @Nullable Database database;
 
-    DatabaseStream(Database.Settings settings, Patience patience, Executor loop, Connector.Listener listener) {
+    DatabaseStream(Database.Settings settings, SessionMemory memory, Executor loop, Connector.Listener listener) {
         this.settings = settings;
-        this.patience = patience;
+        this.memory = memory;
         this.loop = loop;
         this.listener = listener;
     }
@@ -60,14 +59,23 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     public void end() {
         if (ended.compareAndSet(false, true)) {
             inbox.close();
-            var unused = SystemTime.INSTANCE.schedule(this::abort, database == null ? 0 : LAST_CALLS_NANOS);
+            var unused = SystemTime.INSTANCE.schedule(this::abortAside, database == null ? 0 : LAST_CALLS_NANOS);
+        }
+    }
+
+    /** Closing a socket can block, and the timer's thread reports the losses of all clients (S7). */
+    private void abortAside() {
+        if (thread.isAlive()) {
+            Thread closer = new Thread(this::abort, "claviger-postgresql-close");
+            closer.setDaemon(true);
+            closer.start();
         }
     }
 
     private void abort() {
         Database open = database;
         if (open == null) {
-            // Ends the wait for a pool.
+            // Ends the wait for a pool, or for several hosts.
             thread.interrupt();
         } else {
             open.abort();
@@ -88,10 +96,7 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
 
     /** Ends the stream, and tells the client. */
     void fail(Throwable failed) {
-        report(patience.judge(Failures.describe(failed, settings), Failures.repeats(failed) && database != null));
-    }
-
-    private void report(Ending ending) {
+        Ending ending = memory.judge(Failures.describe(failed, settings));
         loop.execute(() -> {
             if (!ended.get()) {
                 end();
@@ -101,11 +106,6 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
     }
 
     private void run() {
-        Optional<Ending> fatal = patience.fatal();
-        if (fatal.isPresent()) {
-            report(fatal.get());
-            return;
-        }
         try (Database opened = Database.open(settings)) {
             database = opened;
             if (!ended.get()) {
@@ -125,16 +125,18 @@ final class DatabaseStream implements Connector.Stream, SessionCalls.Client {
             for (Request next = inbox.take(); next != null; next = inbox.take()) {
                 deliver(0, List.of(admin.answer(next)));
             }
+        } else if (opening != null && settings.reads()) {
+            new ReaderCalls(opened, memory, inbox, this).serve(opening);
         } else if (opening != null) {
-            try (SessionCalls session = new SessionCalls(opened, settings, inbox, this)) {
+            try (SessionCalls session = new SessionCalls(opened, settings, memory, inbox, this)) {
                 session.serve(opening);
             }
         }
     }
 
     @Override
-    public void opened() {
-        patience.sessionOpened();
+    public void requestsFailed(SQLException failed) {
+        tell(() -> listener.requestsFailed(Failures.describe(failed, settings).message()));
     }
 
     @Override

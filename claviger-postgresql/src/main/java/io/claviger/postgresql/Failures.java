@@ -2,15 +2,23 @@ package io.claviger.postgresql;
 
 import io.claviger.client.Connector.Ending;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.tls.BadSecurityFileException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.postgresql.util.PSQLException;
+import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
 /** Describes in one line why a call of the database failed, and how to fix it. Decides by the SQLSTATE. */
@@ -21,8 +29,14 @@ final class Failures {
     private static final String PASS_PASSWORD =
             "pass the password with password-file=FILE in the URL, PGPASSWORD or ~/.pgpass";
 
-    /** The classes of errors that the same command would cause again: invalid data, a limit, an exception of a function. */
-    private static final Set<String> REPEATING_CLASSES = Set.of("22", "23", "54", "P0");
+    static final String READ_ONLY = "the database is read-only for this role. Connect to the primary, or turn"
+            + " default_transaction_read_only off for the role and the database";
+
+    /**
+     * The classes of errors that come from the state of the server, and not from the request: connections, transactions, rollbacks, locks and
+     * interventions of an operator.
+     */
+    private static final Set<String> SERVER_CLASSES = Set.of("08", "25", "40", "55", "57");
 
     /** A pool or a driver may quote its URL. */
     private static final Pattern URL = Pattern.compile("(jdbc:|postgres(ql)?://).*");
@@ -40,15 +54,39 @@ final class Failures {
         }
     }
 
-    /** Returns whether a warning may say that the wait for the synchronous standby was cancelled. That has no state of its own. */
-    static boolean isUnconfirmedCommit(SQLWarning warning) {
-        return "01000".equals(warning.getSQLState()) || "57P01".equals(warning.getSQLState());
+    /** The failures of all hosts of a URL, or of all addresses of a host. */
+    static final class Several extends SQLException {
+        private static final long serialVersionUID = 1L;
+        private final Map<String, SQLException> byPlace;
+
+        Several(Map<String, SQLException> byPlace) {
+            this.byPlace = byPlace;
+        }
     }
 
-    /** Returns whether a new connection would not help the call that has failed. */
-    static boolean repeats(Throwable failed) {
-        String state = state(failed);
-        return state.length() > 2 && REPEATING_CLASSES.contains(state.substring(0, 2));
+    /**
+     * Returns whether a warning says that the wait for the synchronous standby was cancelled. It shares its state with other warnings, and its
+     * text is translated, so its source decides.
+     */
+    static boolean isUnconfirmedCommit(SQLWarning warning) {
+        String file = warning instanceof PSQLWarning detailed
+                ? detailed.getServerErrorMessage().getFile()
+                : null;
+        return "57P01".equals(warning.getSQLState())
+                || ("01000".equals(warning.getSQLState()) && (file == null || file.endsWith("syncrep.c")));
+    }
+
+    /** Returns whether the database has answered with an error, and has not ended the connection. */
+    static boolean isOfStatement(Throwable failed) {
+        return failed instanceof PSQLException error
+                && error.getServerErrorMessage() != null
+                && !state(failed).startsWith("08")
+                && !state(failed).startsWith("57P");
+    }
+
+    /** Returns whether the request itself may be the cause of an error. */
+    static boolean mayRepeat(Throwable failed) {
+        return isOfStatement(failed) && SERVER_CLASSES.stream().noneMatch(state(failed)::startsWith);
     }
 
     static Ending describe(Throwable failed, Database.Settings settings) {
@@ -60,7 +98,10 @@ final class Failures {
     private static Ending classify(Throwable failed, Database.Settings settings) {
         if (failed instanceof Known known) {
             boolean passes = known.reason == ConnectFailure.STANDBY || known.reason == ConnectFailure.PAUSED;
-            return new Ending(!passes, line(known), known.reason);
+            return new Ending(!passes, line(known), known.reason, passes);
+        }
+        if (failed instanceof Several several) {
+            return ofSeveral(several, settings);
         }
         String schema = PostgresSchema.identifier(settings.schema());
         String option = settings.schema().equals(PostgresSchema.DEFAULT_NAME) ? "" : " --schema " + schema;
@@ -89,7 +130,7 @@ final class Failures {
                         true,
                         "Claviger's schema " + schema
                                 + " is not installed in this database. Install it with: claviger schema" + option
-                                + " | psql -1 DATABASE",
+                                + " | psql -1 -v ON_ERROR_STOP=1 DATABASE",
                         ConnectFailure.SCHEMA_MISSING);
             case "42501" ->
                 new Ending(
@@ -102,13 +143,40 @@ final class Failures {
                                                 + " SCHEMA " + schema + " TO ROLE. Or use: claviger schema" + option
                                                 + " --grant ROLE"),
                         ConnectFailure.RIGHTS);
-            case "25006" -> new Ending(false, STANDBY, ConnectFailure.STANDBY);
+            case "25006" -> new Ending(false, READ_ONLY, ConnectFailure.STANDBY, true);
             case "53300" ->
                 new Ending(
                         false, line(failed) + ". Close connections, or raise their limit", ConnectFailure.OTHER, true);
-            case "53100", "53200" -> new Ending(false, line(failed), ConnectFailure.OTHER, true);
-            default -> ofConnection(failed);
+            case "55P03" ->
+                new Ending(
+                        false,
+                        line(failed)
+                                + ". Look for a restore, an open transaction, or a synchronous standby that is away",
+                        ConnectFailure.OTHER,
+                        true);
+            default ->
+                isOfStatement(failed)
+                        ? new Ending(false, line(failed), ConnectFailure.OTHER, true)
+                        : ofConnection(failed);
         };
+    }
+
+    /** Names each failure. A refusal, such as that of a password, says more than a host that is down, and so comes first. */
+    private static Ending ofSeveral(Several several, Database.Settings settings) {
+        List<Map.Entry<String, Ending>> all = several.byPlace.entrySet().stream()
+                .map(each -> Map.entry(each.getKey(), classify(each.getValue(), settings)))
+                .sorted(Map.Entry.comparingByValue(Comparator.comparing(Ending::refused)
+                        .thenComparing(Ending::full)
+                        .reversed()))
+                .toList();
+        Ending first = all.get(0).getValue();
+        if (all.stream().allMatch(each -> each.getValue().equals(first))) {
+            return first;
+        }
+        String message = all.stream()
+                .map(each -> each.getKey() + ": " + each.getValue().message())
+                .collect(Collectors.joining("; "));
+        return new Ending(first.refused(), message, first.reason(), first.full());
     }
 
     private static boolean isOfLogin(Throwable failed) {
@@ -125,6 +193,16 @@ final class Failures {
                         false,
                         "connection refused. Check the host and the port, and that PostgreSQL is running",
                         ConnectFailure.CONNECTION_REFUSED);
+            } else if (cause instanceof BadSecurityFileException) {
+                return new Ending(true, line(cause));
+            } else if (cause instanceof CertificateException
+                    && cause.getCause() instanceof CertPathValidatorException invalid
+                    && (invalid.getReason() == BasicReason.REVOKED
+                            || invalid.getReason() == BasicReason.UNDETERMINED_REVOCATION_STATUS)) {
+                return new Ending(
+                        true,
+                        "the server's certificate is revoked, or sslcrl has no current list of its CA",
+                        ConnectFailure.UNTRUSTED_CERTIFICATE);
             } else if (cause instanceof CertificateException) {
                 return new Ending(
                         true,
@@ -135,7 +213,7 @@ final class Failures {
         String advice = state(failed).startsWith("08")
                 ? ". Check that PostgreSQL runs at this host and port, and that sslmode and sslrootcert fit it"
                 : "";
-        return new Ending(repeats(failed), line(failed) + advice);
+        return new Ending(false, line(failed) + advice);
     }
 
     /** Returns the first SQLSTATE of a failure or its causes; empty if there is none. */

@@ -3,13 +3,13 @@ package io.claviger.postgresql;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.client.ConnectorClients;
-import io.claviger.client.PasswordFile;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.AddressOptions;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,10 +52,11 @@ public final class PostgresConfig {
      * URL. Does not connect.
      *
      * <p>Claviger's options are {@code session-ttl}, {@code connect-timeout}, {@code label}, {@code lazy}, {@code schema}, {@code listen}
-     * and {@code password-file}. The others go to the JDBC driver. Without a password, the client uses {@code PGPASSWORD}, and then
-     * {@code ~/.pgpass}.
+     * and {@code password-file}. The others are those of the JDBC driver, and libpq's options for TLS. Without a password, the client
+     * uses {@code PGPASSWORD}, and then {@code ~/.pgpass}.
      *
-     * @throws IllegalArgumentException if the URL is malformed. The message never contains the password
+     * @throws IllegalArgumentException if the URL is malformed, or a service of libpq would choose the database. The message never
+     *     contains the password
      */
     public static PostgresConfig of(String url) {
         return of(url, System.getenv());
@@ -65,9 +66,10 @@ public final class PostgresConfig {
     public static PostgresConfig of(String url, Map<String, String> environment) {
         PostgresUrl parsed = PostgresUrl.parse(url, environment);
         Builder builder = new Builder(
-                parsed, RemoteConfig.builder().servers(parsed.hosts().subList(0, 1)));
+                new UrlSource(parsed, Optional.empty()),
+                RemoteConfig.builder().servers(parsed.hosts().subList(0, 1)));
         AddressOptions options = parsed.options();
-        options.file("password-file").map(PasswordFile::read).ifPresent(builder::password);
+        options.file("password-file").ifPresent(builder::passwordFile);
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);
         options.text("label").ifPresent(builder::label);
@@ -106,6 +108,15 @@ public final class PostgresConfig {
         return ConnectorClients.admin(client, newConnector(false));
     }
 
+    /**
+     * Opens a client that only reads holders and records. It has no session in the database, so it also works during the pause after a
+     * failover. Its requests for locks and its writes are rejected. Otherwise it blocks and fails like {@link #connect()}.
+     */
+    public LockClient connectReader() {
+        return LockClient.over(
+                connectBackend(SystemTime.INSTANCE, new PostgresConnector(settings(true), client.lazy())));
+    }
+
     LockBackend connectBackend() {
         return connectBackend(SystemTime.INSTANCE, newConnector(client.lazy()));
     }
@@ -115,12 +126,16 @@ public final class PostgresConfig {
     }
 
     PostgresConnector newConnector(boolean lazy) {
-        return new PostgresConnector(new Database.Settings(source, schema, listen, client.connectTimeout()), lazy);
+        return new PostgresConnector(settings(false), lazy);
+    }
+
+    private Database.Settings settings(boolean reads) {
+        return new Database.Settings(source, schema, listen, client.connectTimeout(), reads);
     }
 
     /** Returns the hosts of the URL; empty for a data source. */
     public List<ServerAddress> hosts() {
-        return source instanceof PostgresUrl url ? url.hosts() : List.of();
+        return source instanceof UrlSource direct ? direct.url().hosts() : List.of();
     }
 
     /** Returns the name of the schema. */
@@ -195,11 +210,38 @@ public final class PostgresConfig {
             if (secret.isEmpty()) {
                 throw new IllegalArgumentException("the password is empty");
             }
-            if (!(source instanceof PostgresUrl url)) {
-                throw new IllegalArgumentException("a data source has its own password. Set it there");
-            }
-            this.source = url.withPassword(secret);
+            this.source = new UrlSource(direct("password").url().with("password", secret), Optional.empty());
             return this;
+        }
+
+        /**
+         * Sets a file with the password. It is read now, and again for each connection, so the password can change under a running client.
+         *
+         * @throws IllegalArgumentException if the file cannot be read or has no password, or the connections come from a data source
+         */
+        public Builder passwordFile(Path file) {
+            this.source = new UrlSource(direct("password").url(), Optional.of(file));
+            return this;
+        }
+
+        /**
+         * Sets the role that logs in. It replaces that of the URL and of the environment.
+         *
+         * @throws IllegalArgumentException if the name is empty or contains U+0000, or the connections come from a data source
+         */
+        public Builder user(String name) {
+            if (name.isEmpty() || name.indexOf('\0') >= 0) {
+                throw new IllegalArgumentException("the name of the user is empty, or contains U+0000");
+            }
+            this.source = direct("user").withUser(name);
+            return this;
+        }
+
+        private UrlSource direct(String setting) {
+            if (!(source instanceof UrlSource direct)) {
+                throw new IllegalArgumentException("a data source has its own " + setting + ". Set it there");
+            }
+            return direct;
         }
 
         /**

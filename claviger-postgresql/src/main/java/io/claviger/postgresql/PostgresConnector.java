@@ -18,15 +18,18 @@ final class PostgresConnector implements Connector {
     /** A stream makes its own batches, so the client need not hold frames back. */
     private static final int FRAMES_UNDER_WAY = 1_024;
 
+    /** How long a waiter outlasts its session without a database (P7): 10 min. */
+    private static final long FAILOVER_NANOS = 600_000_000_000L;
+
     private final Database.Settings settings;
-    private final Patience patience;
+    private final SessionMemory memory;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
     private volatile @Nullable DatabaseStream current;
 
     PostgresConnector(Database.Settings settings, boolean lazy) {
         this.settings = settings;
-        this.patience = new Patience(lazy);
+        this.memory = new SessionMemory(lazy);
     }
 
     @Override
@@ -65,13 +68,18 @@ final class PostgresConnector implements Connector {
     }
 
     @Override
+    public long failoverNanos() {
+        return FAILOVER_NANOS;
+    }
+
+    @Override
     public String describe(ServerAddress server) {
         return settings.source().toString();
     }
 
     @Override
     public Stream open(ServerAddress server, Listener listener) {
-        DatabaseStream stream = new DatabaseStream(settings, patience, this::execute, listener);
+        DatabaseStream stream = new DatabaseStream(settings, memory, this::execute, listener);
         current = stream;
         stream.start();
         return stream;

@@ -9,14 +9,15 @@ import java.util.Objects;
 
 /**
  * The SQL that installs Claviger's tables and functions in a database. It is one statement, for {@code psql}, a migration tool or
- * {@link java.sql.Statement#execute(String)}. It needs no superuser and no extension. Running it again changes nothing.
+ * {@link java.sql.Statement#execute(String)}. It needs no superuser and no extension. It also upgrades an older version, and
+ * adds what a restore has left out. Otherwise, running it again changes nothing.
  */
 public final class PostgresSchema {
     /** The default name of the schema: {@value}. */
     public static final String DEFAULT_NAME = "claviger";
 
-    /** The version of the schema that this client installs and needs. */
-    public static final int VERSION = 1;
+    /** The version of the schema that this client installs. It also works with version 1. */
+    public static final int VERSION = 2;
 
     /** PostgreSQL cuts longer identifiers. */
     private static final int MAX_NAME_BYTES = 63;

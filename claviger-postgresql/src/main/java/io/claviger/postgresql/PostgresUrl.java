@@ -4,34 +4,33 @@ import io.claviger.ServerAddress;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.spi.AddressOptions;
 import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.postgresql.Driver;
 import org.postgresql.PGProperty;
-import org.postgresql.jdbcurlresolver.PgPassParser;
 
 /**
  * The URL of a database, in the form of libpq or of JDBC. Any part of a malformed URL may be a part of the password, so no message quotes
  * one. The driver logs URLs, so it gets only the hosts and the database in that form.
  *
+ * @param dbname empty = the name of the user
  * @param properties the settings for the driver, with the user and the password
  * @param options Claviger's own options
  */
-record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, String> properties, AddressOptions options)
-        implements ConnectionSource {
+record PostgresUrl(
+        List<ServerAddress> hosts,
+        String dbname,
+        Map<String, String> properties,
+        AddressOptions options,
+        LibpqTls tls) {
     private static final int DEFAULT_PORT = 5432;
     private static final String FORM = "postgresql://USER@HOST:PORT/DATABASE?OPTION=VALUE";
     private static final Pattern START = Pattern.compile("(jdbc:postgresql|postgresql|postgres)://");
@@ -46,26 +45,34 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
 
     /** The driver's names for options of libpq. */
     private static final Map<String, String> DRIVER_NAMES = Map.of(
-            "application_name", "ApplicationName",
-            "connect_timeout", "connectTimeout",
-            "channel_binding", "channelBinding",
-            "gssencmode", "gssEncMode",
-            "sslnegotiation", "sslNegotiation");
+            "application_name",
+            "ApplicationName",
+            "connect_timeout",
+            "connectTimeout",
+            "channel_binding",
+            "channelBinding",
+            "gssencmode",
+            "gssEncMode",
+            "sslnegotiation",
+            "sslNegotiation",
+            "PGHOST",
+            "host",
+            "PGPORT",
+            "port",
+            "PGDBNAME",
+            "dbname");
 
     /** Options of libpq without an effect here. The client always needs the primary, and has heartbeats. */
-    private static final Pattern IGNORED =
-            Pattern.compile("target_session_attrs|client_encoding|fallback_application_name|keepalives\\w*");
+    private static final Pattern IGNORED = Pattern.compile(
+            "target_session_attrs|client_encoding|fallback_application_name|tcp_user_timeout|keepalives\\w*");
 
     private static final Set<String> PARTS = Set.of("host", "port", "dbname");
 
-    /** The variables that complete a URL of libpq, so that it means the same as for psql. */
-    private static final Map<String, String> VARIABLES = Map.of(
-            "PGHOST", "host",
-            "PGPORT", "port",
-            "PGDATABASE", "dbname",
-            "PGUSER", "user",
-            "PGSSLMODE", "sslmode",
-            "PGSSLROOTCERT", "sslrootcert");
+    /** The driver's options that name a plug-in, which may have options of its own. */
+    private static final Pattern PLUG_IN = Pattern.compile(
+            "(^|&)(socketFactory|sslfactory|sslhostnameverifier|sslpasswordcallback|authenticationPluginClassName)=");
+
+    private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[.*]|[^:]*):([^:]*)");
 
     static PostgresUrl parse(String text, Map<String, String> environment) {
         String url = StrayCharacters.remove(text);
@@ -83,25 +90,35 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
         String[] placeAndQuery = QUERY.split(rest, 2);
         Map<String, String> values = new HashMap<>();
         readPlace(placeAndQuery[0], values);
-        AddressOptions options = readQuery(placeAndQuery.length == 1 ? "" : placeAndQuery[1], values);
+        AddressOptions options = readQuery(placeAndQuery.length == 1 ? "" : placeAndQuery[1], jdbc, values);
         if (!jdbc) {
-            VARIABLES.forEach((variable, name) -> complete(values, name, environment.getOrDefault(variable, "")));
+            complete(values, "service", environment.getOrDefault("PGSERVICE", ""));
         }
+        LibpqDefaults.ofService(values, environment).forEach((name, value) -> complete(values, name, value));
+        if (!jdbc) {
+            LibpqDefaults.ofVariables(values, environment).forEach((name, value) -> complete(values, name, value));
+        } else if (values.containsKey("socketFactory")) {
+            // The plug-in chooses the server.
+            complete(values, "host", "localhost");
+        }
+        complete(values, "host", values.getOrDefault("hostaddr", ""));
         complete(values, "password", environment.getOrDefault("PGPASSWORD", ""));
         complete(values, "user", System.getProperty("user.name", ""));
         List<ServerAddress> hosts = hosts(values.getOrDefault("host", ""), values.getOrDefault("port", ""));
-        String database = values.getOrDefault("dbname", values.getOrDefault("user", ""));
-        values.keySet().removeAll(PARTS);
-        if (values.remove("sslrootcert", "system")) {
-            complete(values, "sslfactory", "org.postgresql.ssl.DefaultJavaSSLFactory");
-            complete(values, "sslmode", "verify-full");
+        String dbname = values.getOrDefault("dbname", "");
+        if (values.containsKey("hostaddr") && values.get("hostaddr").split(",", -1).length != hosts.size()) {
+            throw invalid("hostaddr or PGHOSTADDR needs one address for each host");
         }
-        return new PostgresUrl(hosts, database, Map.copyOf(values), options);
+        values.keySet().removeAll(PARTS);
+        values.remove("service");
+        LibpqTls.check(values);
+        LibpqTls tls = new LibpqTls(jdbc ? Optional.empty() : Optional.of(LibpqDefaults.home(environment)));
+        return new PostgresUrl(hosts, dbname, Map.copyOf(values), options, tls);
     }
 
     private static void complete(Map<String, String> values, String name, String value) {
         if (!value.isEmpty()) {
-            values.putIfAbsent(name, value);
+            values.putIfAbsent(DRIVER_NAMES.getOrDefault(name, name), value);
         }
     }
 
@@ -112,11 +129,21 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
         complete(values, "user", decode(userAndPassword[0]));
         complete(values, "password", userAndPassword.length == 1 ? "" : decode(userAndPassword[1]));
         String[] hostsAndDatabase = place.substring(at + 1).split("/", 2);
-        complete(values, "host", decode(hostsAndDatabase[0]));
+        // As in libpq, these are two lists, and an option can replace either.
+        StringJoiner hosts = new StringJoiner(",");
+        StringJoiner ports = new StringJoiner(",");
+        for (String host : decode(hostsAndDatabase[0]).split(",", -1)) {
+            Matcher parts = HOST_AND_PORT.matcher(host);
+            hosts.add(parts.matches() ? parts.group(1) : host);
+            ports.add(parts.matches() ? parts.group(2) : "");
+        }
+        complete(values, "host", hosts.toString());
+        complete(values, "port", ports.toString());
         complete(values, "dbname", hostsAndDatabase.length == 1 ? "" : decode(hostsAndDatabase[1]));
     }
 
-    private static AddressOptions readQuery(String query, Map<String, String> values) {
+    private static AddressOptions readQuery(String query, boolean jdbc, Map<String, String> values) {
+        boolean hasPlugIn = jdbc && PLUG_IN.matcher(query).find();
         StringJoiner own = new StringJoiner("&");
         boolean maySpill = query.contains("@");
         for (String pair : query.split("&", -1)) {
@@ -127,7 +154,11 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
             }
             if (OPTIONS.contains(name)) {
                 own.add(pair);
-            } else if (nameAndValue.length == 2 && (PARTS.contains(name) || PGProperty.forName(name) != null)) {
+            } else if (nameAndValue.length == 2
+                    && (hasPlugIn
+                            || PARTS.contains(name)
+                            || LibpqDefaults.isOption(name)
+                            || PGProperty.forName(name) != null)) {
                 values.remove(name);
                 complete(values, name, decode(nameAndValue[1]));
             } else if (name.equals("ssl")) {
@@ -180,44 +211,21 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
         return decoded;
     }
 
-    private static IllegalArgumentException invalid(String problem) {
+    static IllegalArgumentException invalid(String problem) {
         return new IllegalArgumentException("invalid database URL: " + problem + ". Expected " + FORM);
     }
 
-    PostgresUrl withPassword(String password) {
+    PostgresUrl with(String property, String value) {
         Map<String, String> changed = new HashMap<>(properties);
-        changed.put("password", password);
-        return new PostgresUrl(hosts, database, Map.copyOf(changed), options);
+        changed.put(property, value);
+        return new PostgresUrl(hosts, dbname, Map.copyOf(changed), options, tls);
     }
 
-    @Override
-    public Connection open(Duration timeout) throws SQLException {
-        Properties settings = new Properties();
-        settings.put("ApplicationName", "claviger");
-        // A host that is down must leave time for the others.
-        settings.put("connectTimeout", Long.toString(Math.max(1, timeout.toSeconds() / (hosts.size() + 1))));
-        settings.put("socketTimeout", Long.toString(Math.max(1, 3 * timeout.toSeconds())));
-        settings.putAll(properties);
-        if (hosts.size() > 1) {
-            settings.put("targetServerType", "primary");
-            // The driver would skip a promoted standby for 10 s. It also looks up no password for several hosts.
-            settings.putIfAbsent("hostRecheckSeconds", "0");
-            for (ServerAddress host : hosts) {
-                settings.computeIfAbsent(
-                        "password",
-                        absent ->
-                                PgPassParser.getPassword(host.host(), Integer.toString(host.port()), database, user()));
-            }
-        }
-        String url = "jdbc:postgresql://" + hostList() + "/" + URLEncoder.encode(database, StandardCharsets.UTF_8);
-        Connection connection = new Driver().connect(url, settings);
-        if (connection == null) {
-            throw new SQLException("the driver does not accept the URL");
-        }
-        return connection;
+    String database() {
+        return dbname.isEmpty() ? user() : dbname;
     }
 
-    private String user() {
+    String user() {
         return properties.getOrDefault("user", "");
     }
 
@@ -227,6 +235,6 @@ record PostgresUrl(List<ServerAddress> hosts, String database, Map<String, Strin
 
     @Override
     public String toString() {
-        return "postgresql://" + user() + "@" + hostList() + "/" + database;
+        return "postgresql://" + user() + "@" + hostList() + "/" + database();
     }
 }

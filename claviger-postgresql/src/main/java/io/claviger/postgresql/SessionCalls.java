@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,10 +40,11 @@ final class SessionCalls implements AutoCloseable {
     /** The longest wait for the next requests of the callers that a call has answered. */
     private static final long MAX_GATHER_NANOS = 1_000_000L;
 
+    /** The pause after an error of the database. The next connection would succeed at once, and meet the same error. */
+    private static final long RETRY_NANOS = 200_000_000L;
+
     /** The client's side of the stream. */
     interface Client {
-        void opened();
-
         /**
          * Passes responses on.
          *
@@ -51,10 +53,14 @@ final class SessionCalls implements AutoCloseable {
         void deliver(long appliedFrame, List<Response> responses);
 
         void waiterEnded();
+
+        /** Fails the unanswered requests, and ends the session. */
+        void requestsFailed(SQLException failed);
     }
 
     private final Database database;
     private final Database.Settings settings;
+    private final SessionMemory memory;
     private final Inbox inbox;
     private final Client client;
     private final Set<OwnerKey> waiting = new HashSet<>();
@@ -74,9 +80,10 @@ final class SessionCalls implements AutoCloseable {
     private long callNanos;
     private boolean over;
 
-    SessionCalls(Database database, Database.Settings settings, Inbox inbox, Client client) {
+    SessionCalls(Database database, Database.Settings settings, SessionMemory memory, Inbox inbox, Client client) {
         this.database = database;
         this.settings = settings;
+        this.memory = memory;
         this.inbox = inbox;
         this.client = client;
     }
@@ -88,6 +95,7 @@ final class SessionCalls implements AutoCloseable {
             session = attach.session();
             secret = attach.secret();
             attachment = attach.attachment();
+            database.resume(session, secret.text(), memory.lastAnswered(session));
             exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(Protocol.LEVEL)));
         } else {
             open((Request.Open) opening, listens);
@@ -100,7 +108,17 @@ final class SessionCalls implements AutoCloseable {
             if (work == null) {
                 return;
             }
-            perform(work);
+            try {
+                perform(work);
+            } catch (SQLException failed) {
+                boolean requested = !work.commands().isEmpty() || work.next() != null;
+                if (requested && Failures.mayRepeat(failed) && memory.refused()) {
+                    client.requestsFailed(failed);
+                } else if (Failures.isOfStatement(failed)) {
+                    LockSupport.parkNanos(RETRY_NANOS);
+                }
+                throw failed;
+            }
         }
     }
 
@@ -113,7 +131,7 @@ final class SessionCalls implements AutoCloseable {
                     "the locks pause after a failover or a restore, until earlier holders have stopped. Try again in "
                             + -session + " s");
         }
-        client.opened();
+        memory.opened(session, open.ttlNanos());
         client.deliver(0, List.of(new Response.Opened(Protocol.LEVEL, session, secret)));
     }
 
@@ -151,8 +169,20 @@ final class SessionCalls implements AutoCloseable {
             answer(next);
         }
         if (!over && sweepNanos - System.nanoTime() <= 0) {
-            boolean more = Boolean.parseBoolean(database.call("commit_sweep"));
+            boolean more = sweep();
             sweepNanos = System.nanoTime() + (more ? NEXT_SWEEP_NANOS : SWEEP_NANOS);
+        }
+    }
+
+    /** Returns whether there is more to delete. An error of a sweep must not cost the connection: the next one would sweep too. */
+    private boolean sweep() throws SQLException {
+        try {
+            return Boolean.parseBoolean(database.call("commit_sweep"));
+        } catch (SQLException failed) {
+            if (!Failures.isOfStatement(failed)) {
+                throw failed;
+            }
+            return false;
         }
     }
 
@@ -174,6 +204,7 @@ final class SessionCalls implements AutoCloseable {
             over = true;
         } else {
             client.deliver(appliedFrame, List.of(Queries.answer(database, request)));
+            memory.answered(session, 0);
         }
     }
 
@@ -212,6 +243,9 @@ final class SessionCalls implements AutoCloseable {
                 waiterEnded |= waiting.contains(reply.key());
                 track(reply.key(), event, notices);
             }
+        }
+        if (!commands.isEmpty()) {
+            memory.answered(session, commands.get(commands.size() - 1).sequence());
         }
         answers.addAll(confirmations);
         expected = inbox.size() + (waiting.isEmpty() ? commands.size() : 0);

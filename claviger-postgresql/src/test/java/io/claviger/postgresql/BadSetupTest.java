@@ -11,11 +11,13 @@ import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Urgency;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.kv.Value;
+import io.claviger.testkit.FreePorts;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
@@ -62,9 +64,9 @@ class BadSetupTest {
     @Test
     void refusesANewerSchemaUnlessThatServesOldClients() {
         String schema = server.install();
-        server.sql("UPDATE " + schema + ".setting SET version = 2");
+        server.sql("UPDATE " + schema + ".setting SET version = 3");
         server.config(schema).build().connect().close();
-        server.sql("UPDATE " + schema + ".setting SET oldest_client = 2");
+        server.sql("UPDATE " + schema + ".setting SET oldest_client = 3");
         assertRefused(server.config(schema).build()::connect, ConnectFailure.SCHEMA_TOO_NEW, "Upgrade Claviger");
     }
 
@@ -174,15 +176,42 @@ class BadSetupTest {
                 PostgresConfig.of(url + "&password-file=" + file, Map.of("PGPASSWORD", "wrong"))
                         .connect()
                         .close();
+                String afterDeadHost = url.replace("/postgres?", ",127.0.0.1:" + FreePorts.next() + "/postgres?");
+                assertRefused(
+                        PostgresConfig.of(afterDeadHost + "&password=s3cr", Map.of())::connect,
+                        ConnectFailure.PASSWORD,
+                        "password authentication failed",
+                        "connection refused");
                 PostgresConfig.of(url, Map.of("PGPASSWORD", PASSWORD)).connect().close();
                 Files.writeString(pgpass, "127.0.0.1:" + own.port() + ":*:test:" + PASSWORD + "\n");
                 PostgresConfig.of(url, Map.of()).connect().close();
                 PostgresConfig.of(url.replace("@", "@127.0.0.1:" + own.port() + ","), Map.of())
                         .connect()
                         .close();
+
+                try (LockClient client = PostgresConfig.of(url + "&session-ttl=2m&password-file=" + file, Map.of())
+                        .connect()) {
+                    Lease held = client.lock("a").acquire();
+                    own.sql("ALTER ROLE test PASSWORD 'rotated'");
+                    Files.writeString(file, "rotated\n");
+                    own.control("restart");
+                    held.renew();
+                    assertThat(held.isValid()).isTrue();
+                }
             } finally {
                 System.clearProperty("org.postgresql.pgpassfile");
             }
         }
+    }
+
+    @Test
+    @Tag("full")
+    void namesAReadOnlyDefault() {
+        server.sql("CREATE ROLE reporter LOGIN SUPERUSER; ALTER ROLE reporter SET default_transaction_read_only = on");
+        assertThatThrownBy(TestServer.config(urlOf("reporter"), server.install())
+                        .connectTimeout(Duration.ofSeconds(3))
+                        .build()::connect)
+                .hasMessageContaining("default_transaction_read_only")
+                .hasMessageNotContaining("no server could be reached");
     }
 }

@@ -25,6 +25,10 @@ abstract class DatabaseContract extends LockClientContract {
         return database;
     }
 
+    String install(TestServer database) {
+        return database.install();
+    }
+
     final TestServer closedAtEnd(TestServer server) {
         opened.push(server);
         return server;
@@ -34,7 +38,7 @@ abstract class DatabaseContract extends LockClientContract {
     void start() throws SQLException {
         TestServer database = database();
         url = entrance(database).url();
-        schema = database.install();
+        schema = install(database);
         connection = DatabaseSpace.prepare(database, schema);
         opened.push(connection);
     }

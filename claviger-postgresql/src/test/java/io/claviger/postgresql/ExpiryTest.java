@@ -174,4 +174,19 @@ class ExpiryTest {
             }
         }
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"exchange(id, secret, 1, 1, 'heartbeat', '{}', '{}', '{}') FROM session", "sweep()"})
+    void P4_afterAStepBackASessionEndsWithinItsTimeToLive(String call) throws Exception {
+        try (Connection connection = DatabaseSpace.prepare(server, schema)) {
+            TestServer.sql(connection, acquireOfSilentSession(connection));
+            advance(connection, "-1 h");
+            TestServer.sql(connection, "SELECT " + call);
+
+            advance(connection, "9 s");
+            assertThat(TestServer.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("1");
+            advance(connection, "2 s");
+            assertThat(TestServer.sql(connection, "SELECT count(*) FROM locks")).isEqualTo("0");
+        }
+    }
 }

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -25,6 +29,9 @@ class PostgresUrlTest {
             postgresql://app@db/shop?password=password=             | postgresql://app@db:5432/shop          | password=
             postgresql://app:password%3D@db/shop                    | postgresql://app@db:5432/shop          | password=
             postgresql://app@db/?target_session_attrs=any&dbname=x  | postgresql://app@db:5432/x             |
+            postgresql://app@db:1/shop?port=2                       | postgresql://app@db:2/shop             |
+            postgresql://app@db:1/shop?host=other                   | postgresql://app@other:1/shop          |
+            jdbc:postgresql://db/shop?user=app&PGDBNAME=x           | postgresql://app@db:5432/x             |
             """)
     void readsTheFormsOfLibpqAndJdbc(String url, String shown, String password) {
         PostgresUrl parsed = PostgresUrl.parse(url, Map.of());
@@ -91,5 +98,41 @@ class PostgresUrlTest {
                     failure.printStackTrace(new PrintWriter(trace));
                     assertThat(trace.toString()).doesNotContain("secret");
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            postgresql://app@db          | dbname=shop         | dbname
+            postgresql://db              | user=shop           | user
+            postgresql:///shop           | host=db             | host
+            postgresql://app@db/shop     | port=6432           | port
+            postgresql://app@db/shop     | hostaddr=127.0.0.2  | hostaddr
+            postgresql://app@db/shop     | port=5432           |
+            postgresql://app@db/shop     | dbname=other        |
+            postgresql://app@db          | keepalives=1        |
+            """)
+    void P10_refusesAServiceOnlyIfItChoosesTheDatabase(String url, String line, String chosen, @TempDir Path home)
+            throws IOException {
+        Files.writeString(
+                home.resolve(".pg_service.conf"), "[a]\nport=1\n[prod]\r\n# host=x\n" + line + "\r\n[b]\nport=2\n");
+        Map.of("?service=prod", "", "", "prod").forEach((option, variable) -> {
+            Map<String, String> environment = Map.of("HOME", home.toString(), "PGSERVICE", variable);
+            if (chosen == null) {
+                assertThat(PostgresUrl.parse(url + option, environment))
+                        .hasToString(PostgresUrl.parse(url, Map.of()).toString());
+            } else {
+                assertThatThrownBy(() -> PostgresUrl.parse(url + option, environment))
+                        .hasMessageContainingAll("service 'prod'", "would choose " + chosen);
+            }
+        });
+    }
+
+    @Test
+    void passesOnTheOptionsOfAPlugIn() {
+        assertThat(PostgresUrl.parse("jdbc:postgresql:///shop?cloudSqlInstance=p:r:i&socketFactory=a.B", Map.of())
+                        .properties())
+                .containsEntry("cloudSqlInstance", "p:r:i");
+        assertThatThrownBy(() -> PostgresUrl.parse("jdbc:postgresql://db/shop?shema=x", Map.of()))
+                .hasMessageContaining("'shema' is unknown");
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -92,7 +94,35 @@ final class TestServer implements AutoCloseable {
         run(Map.of(), command.toArray(String[]::new));
     }
 
-    private static void run(Map<String, String> environment, String... command) {
+    /** Runs a script in the server's folder, with its programs and its address. {@code $AS} runs a program as the server's user. */
+    String shell(String script) {
+        return run(
+                Map.of(
+                        "PGHOST",
+                        "127.0.0.1",
+                        "PGPORT",
+                        Integer.toString(port),
+                        "PGUSER",
+                        "test",
+                        "PGDATABASE",
+                        "postgres"),
+                "bash",
+                "-ec",
+                """
+                cd "$0"; PATH=$PWD/bin:$PATH; AS=env
+                [ "$(id -u)" != 0 ] || AS="setpriv --reuid=nobody --regid=nogroup --clear-groups"
+                sql() { psql -XqAt -v ON_ERROR_STOP=1 "$@"; }
+                """ + script,
+                folder.toString());
+    }
+
+    /** Restarts this server on the port of one that has ended. That one's methods for SQL then reach this server. */
+    void replace(TestServer ended) {
+        shell("echo " + ended.port + " >port");
+        control("restart");
+    }
+
+    private static String run(Map<String, String> environment, String... command) {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().putAll(environment);
         try {
@@ -101,6 +131,7 @@ final class TestServer implements AutoCloseable {
             int status = process.onExit().join().exitValue();
             assumeTrue(status != MISSING_PROGRAMS || !command[1].equals("start"), "skipped: " + output);
             assertThat(status).as(output).isZero();
+            return output.strip();
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -127,6 +158,21 @@ final class TestServer implements AutoCloseable {
         String schema = "locks" + SCHEMAS.incrementAndGet();
         sql(PostgresSchema.sql(schema));
         return schema;
+    }
+
+    /** Installs a new schema as it was released in version 1, and returns its name. */
+    String installFirstVersion() {
+        String schema = "locks" + SCHEMAS.incrementAndGet();
+        sql(firstVersion(schema));
+        return schema;
+    }
+
+    static String firstVersion(String schema) {
+        try (InputStream in = Objects.requireNonNull(TestServer.class.getResourceAsStream("schema-1.sql"))) {
+            return new String(in.readAllBytes(), UTF_8).replace("\"claviger\"", schema);
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 
     PostgresConfig.Builder config(String schema) {

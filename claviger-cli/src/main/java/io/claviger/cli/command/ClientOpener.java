@@ -36,6 +36,11 @@ public final class ClientOpener implements Connection.Opener {
     }
 
     @Override
+    public LockClient openReader(Connection connection) {
+        return connection.isDatabase() ? DatabaseOpener.openReader(connection) : open(connection);
+    }
+
+    @Override
     public LockClient open(Connection connection, Consumer<String> refusals) {
         String url = connection.url();
         if (url.startsWith(LOCAL)) {

@@ -64,6 +64,11 @@ public record Connection(
             return open(connection);
         }
 
+        /** Opens a client for a command that only reads. It also works while a database pauses after a failover. */
+        default LockClient openReader(Connection connection) {
+            return open(connection);
+        }
+
         /**
          * Asks a server or a database for the state of a lock. <b>Blocks</b> until the server answers.
          *

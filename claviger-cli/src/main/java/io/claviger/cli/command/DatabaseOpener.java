@@ -10,6 +10,7 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.postgresql.PostgresConfig;
 import java.io.File;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -34,6 +35,11 @@ public final class DatabaseOpener {
      */
     static LockClient open(Connection connection) {
         return config(connection).connect();
+    }
+
+    /** Opens a client that only reads. Blocks and fails like {@link #open}, but not because of a pause. */
+    static LockClient openReader(Connection connection) {
+        return config(connection).connectReader();
     }
 
     /** Opens an administrator's connection. Blocks and fails like {@link #open}. */
@@ -90,6 +96,12 @@ public final class DatabaseOpener {
                 config.toBuilder().program(connection.program()).lazy(false);
         options.label.ifPresent(builder::label);
         options.secret().ifPresent(builder::password);
+        try {
+            // A pipe can be read only once.
+            options.passwordFile.filter(Files::isRegularFile).ifPresent(builder::passwordFile);
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--password-file", "cannot be used: " + e.getMessage());
+        }
         try {
             options.connectTimeout.ifPresent(builder::connectTimeout);
         } catch (IllegalArgumentException e) {

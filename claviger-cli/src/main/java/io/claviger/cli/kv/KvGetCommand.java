@@ -39,6 +39,11 @@ final class KvGetCommand extends StoreCommand {
     }
 
     @Override
+    boolean onlyReads() {
+        return true;
+    }
+
+    @Override
     Work work() {
         StoreArguments.key(key);
         return onKey(

@@ -47,6 +47,11 @@ final class KvListCommand extends StoreCommand {
     }
 
     @Override
+    boolean onlyReads() {
+        return true;
+    }
+
+    @Override
     Work work() {
         StoreArguments.prefix(prefix);
         return store -> {

@@ -44,11 +44,18 @@ abstract class StoreCommand extends CliCommand {
      */
     abstract Work work();
 
+    /** Returns whether the command changes no record. */
+    boolean onlyReads() {
+        return false;
+    }
+
     @Override
     protected final int run() {
         Connection place = Connection.of(connection, name());
         Work work = work();
-        try (LockClient client = context.opener().open(place)) {
+        try (LockClient client = onlyReads()
+                ? context.opener().openReader(place)
+                : context.opener().open(place)) {
             return in(client, place, work);
         }
     }

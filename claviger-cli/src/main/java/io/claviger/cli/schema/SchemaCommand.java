@@ -19,22 +19,25 @@ import java.util.Optional;
         header = {
             "Print the SQL that prepares a PostgreSQL database for locks.",
             "",
-            "  claviger schema | psql -1 shop                install it in the database shop",
-            "  claviger schema --grant app | psql -1 shop    and let the role app use it",
-            "  claviger schema > V7__claviger.sql            for a migration tool",
+            "  claviger schema --grant app | psql -1 -v ON_ERROR_STOP=1 shop",
+            "                                        install it in shop, for the role app",
+            "  claviger schema > V7__claviger.sql    for a migration tool",
             ""
         },
         usage = "claviger schema [options]",
         description = {
-            "The SQL needs no superuser and no extension. Running it again keeps all locks and records. Then use the"
+            "The SQL needs no superuser and no extension. It also upgrades or repairs the schema, and keeps all"
+                    + " locks and records. Then use the"
                     + " database with --url postgresql://app@HOST/shop."
         })
 public final class SchemaCommand extends CliCommand {
     /** PostgreSQL cuts longer identifiers. */
     private static final int MAX_ROLE_BYTES = 63;
 
-    private static final List<String> TO_USE = List.of("USAGE ON", "EXECUTE ON ALL FUNCTIONS IN");
-    private static final List<String> TO_UNLOCK = List.of("ALL ON ALL TABLES IN", "ALL ON ALL SEQUENCES IN");
+    private static final List<String> TO_USE =
+            List.of("USAGE ON SCHEMA %s", "EXECUTE ON ALL FUNCTIONS IN SCHEMA %s", "SELECT ON %1$s.locks, %1$s.runs");
+    private static final List<String> TO_UNLOCK =
+            List.of("ALL ON ALL TABLES IN SCHEMA %s", "ALL ON ALL SEQUENCES IN SCHEMA %s");
 
     @Option(name = "--schema", label = "NAME", description = "another name than claviger. Add ?schema=NAME to the URL")
     private String schema = PostgresSchema.DEFAULT_NAME;
@@ -61,11 +64,15 @@ public final class SchemaCommand extends CliCommand {
         } catch (IllegalArgumentException e) {
             throw new BadOptionException("--schema", "cannot be used: " + e.getMessage());
         }
-        users.ifPresent(roles -> grant(sql, TO_USE, roles("--grant", roles)));
+        StringBuilder grants = new StringBuilder();
+        users.ifPresent(roles -> grant(grants, TO_USE, roles("--grant", roles)));
         administrators.map(roles -> roles("--grant-admin", roles)).ifPresent(roles -> {
-            grant(sql, TO_USE, roles);
-            grant(sql, TO_UNLOCK, roles);
+            grant(grants, TO_USE, roles);
+            grant(grants, TO_UNLOCK, roles);
         });
+        if (!grants.isEmpty()) {
+            sql.append(oneAtATime(grants.toString()));
+        }
         try {
             context.out().write(sql.toString().getBytes(StandardCharsets.UTF_8));
             context.out().flush();
@@ -76,8 +83,18 @@ public final class SchemaCommand extends CliCommand {
         }
     }
 
+    /** Returns one statement that takes the lock of the installation. Two grants at once on the same object would fail. */
+    private static String oneAtATime(String grants) {
+        String quote = "$grant$";
+        for (int i = 0; grants.contains(quote); i++) {
+            quote = "$grant" + i + "$";
+        }
+        return "DO " + quote + " BEGIN\nPERFORM pg_advisory_xact_lock(hashtext('claviger schema'), 0);\n" + grants
+                + "END " + quote + ";\n";
+    }
+
     private void grant(StringBuilder sql, List<String> rights, String roles) {
-        rights.forEach(right -> sql.append("GRANT " + right + " SCHEMA " + quoted(schema) + " TO " + roles + ";\n"));
+        rights.forEach(right -> sql.append("GRANT " + right.formatted(quoted(schema)) + " TO " + roles + ";\n"));
     }
 
     private static String roles(String option, String list) {

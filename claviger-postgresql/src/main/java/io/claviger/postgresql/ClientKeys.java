@@ -1,0 +1,100 @@
+package io.claviger.postgresql;
+
+import io.claviger.tls.BadSecurityFileException;
+import io.claviger.tls.Pem;
+import io.claviger.tls.SmallFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.sql.SQLException;
+import java.util.Base64;
+import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.crypto.Cipher;
+import javax.crypto.EncryptedPrivateKeyInfo;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.security.auth.callback.CallbackHandler;
+import javax.security.auth.callback.PasswordCallback;
+import org.postgresql.ssl.LazyKeyManager;
+import org.postgresql.ssl.PKCS12KeyManager;
+
+/** Reads the files of {@code sslcert} and {@code sslkey}. The driver reads keys in DER and PKCS #12, but not in PEM. */
+final class ClientKeys {
+    private static final Pattern ENCRYPTED = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY-----([^-]+)");
+
+    private ClientKeys() {}
+
+    static boolean isPem(String file) {
+        try {
+            return !file.isEmpty() && content(Path.of(file)).contains("-----BEGIN ");
+        } catch (BadSecurityFileException theDriverReportsIt) {
+            return false;
+        }
+    }
+
+    static boolean isStore(String file) {
+        return file.endsWith(".p12") || file.endsWith(".pfx");
+    }
+
+    static KeyManager[] of(Properties settings)
+            throws BadSecurityFileException, GeneralSecurityException, IOException, SQLException {
+        String key = settings.getProperty("sslkey", LibpqSslFactory.driversFile("postgresql.pk8"));
+        Path certificate = Path.of(settings.getProperty("sslcert", LibpqSslFactory.driversFile("postgresql.crt")));
+        char[] password = settings.getProperty("sslpassword", "").toCharArray();
+        CallbackHandler asked = callbacks -> ((PasswordCallback) callbacks[0]).setPassword(password);
+        if (isStore(key)) {
+            return new KeyManager[] {new PKCS12KeyManager(key, asked)};
+        } else if (key.isEmpty() || (!settings.containsKey("sslcert") && !Files.exists(certificate))) {
+            return new KeyManager[0];
+        } else if (!isPem(key)) {
+            return new KeyManager[] {new LazyKeyManager(certificate.toString(), key, asked, false)};
+        }
+        X509Certificate[] chain = Pem.read("sslcert", certificate).certificates();
+        KeyStore store = LibpqSslFactory.emptyStore();
+        store.setKeyEntry("client", pemKey(Path.of(key), chain[0], password), new char[0], chain);
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, new char[0]);
+        return keys.getKeyManagers();
+    }
+
+    private static PrivateKey pemKey(Path file, X509Certificate certificate, char[] password)
+            throws BadSecurityFileException {
+        String content = content(file);
+        Matcher encrypted = ENCRYPTED.matcher(content);
+        if (!encrypted.find()) {
+            return new Pem("sslkey", file, content).privateKey(certificate);
+        }
+        try {
+            var key = new EncryptedPrivateKeyInfo(Base64.getMimeDecoder().decode(encrypted.group(1)));
+            // Java 17 has the name of a PBES2 cipher only in its parameters.
+            String algorithm =
+                    key.getAlgName().equals("PBES2") ? key.getAlgParameters().toString() : key.getAlgName();
+            Cipher cipher = Cipher.getInstance(algorithm);
+            cipher.init(
+                    Cipher.DECRYPT_MODE,
+                    SecretKeyFactory.getInstance(algorithm).generateSecret(new PBEKeySpec(password)),
+                    key.getAlgParameters());
+            return KeyFactory.getInstance(certificate.getPublicKey().getAlgorithm())
+                    .generatePrivate(key.getKeySpec(cipher));
+        } catch (GeneralSecurityException | IOException | IllegalArgumentException wrong) {
+            throw new BadSecurityFileException(
+                    "sslkey",
+                    file,
+                    "cannot be decrypted. Check sslpassword, or convert the key with 'openssl pkey -aes256'");
+        }
+    }
+
+    private static String content(Path file) throws BadSecurityFileException {
+        return new String(SmallFile.read("sslkey", file), StandardCharsets.ISO_8859_1);
+    }
+}

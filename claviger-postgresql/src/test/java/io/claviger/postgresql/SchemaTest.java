@@ -1,0 +1,162 @@
+package io.claviger.postgresql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.kv.Value;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the installation, the upgrade, the repair and the views. */
+class SchemaTest {
+    private final TestServer server = TestServer.shared();
+
+    @Test
+    void P11_anUpgradeByAnotherRoleKeepsLocksQueuesAndRights() throws Exception {
+        server.sql(
+                "CREATE ROLE migrator; CREATE ROLE worker LOGIN; CREATE SCHEMA upgraded AUTHORIZATION migrator; SET ROLE migrator; "
+                        + TestServer.firstVersion("upgraded") + """
+                GRANT USAGE ON SCHEMA upgraded TO worker; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA upgraded TO worker;
+                GRANT ALL ON ALL TABLES IN SCHEMA upgraded TO worker; GRANT ALL ON upgraded.counter TO worker""");
+        PostgresConfig config = server.config("upgraded").user("worker").build();
+        try (LockClient holder = config.connect();
+                LockClient waiter = config.connect()) {
+            Lease held = holder.lock("a").acquire();
+            CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
+            assertThat(waiter.holders("a")).hasSize(1);
+
+            server.sql(PostgresSchema.sql("upgraded"));
+            // Replicas run either version at their start, with their own role.
+            server.sql("SET ROLE worker; " + PostgresSchema.sql("upgraded") + TestServer.firstVersion("upgraded"));
+
+            held.renew();
+            assertThat(next).isNotDone();
+            held.release();
+            assertThat(next.get().token()).isGreaterThan(held.token());
+            try (RemoteAdmin admin = config.connectAdmin()) {
+                assertThat(admin.status().version()).endsWith("schema 2");
+                assertThat(admin.unlock("a", RemoteAdmin.Grants.all(), RemoteAdmin.Urgency.NOW))
+                        .isEqualTo(1);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {Connection.TRANSACTION_READ_COMMITTED, Connection.TRANSACTION_SERIALIZABLE})
+    void P11_aSecondInstallationWaitsForTheFirst(int isolation) throws Exception {
+        String schema = "raced" + isolation;
+        try (Connection first = server.connect();
+                Connection second = server.connect()) {
+            first.setAutoCommit(false);
+            second.setTransactionIsolation(isolation);
+            TestServer.sql(second, "SELECT to_regnamespace('" + schema + "')");
+            TestServer.sql(first, PostgresSchema.sql(schema));
+            CompletableFuture<String> later =
+                    CompletableFuture.supplyAsync(() -> TestServer.sql(second, PostgresSchema.sql(schema)));
+            server.await("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted");
+            first.commit();
+            later.get();
+        }
+        assertThat(server.sql("SELECT " + schema + ".recover() IS NULL")).isEqualTo("t");
+    }
+
+    @Test
+    @Tag("full")
+    void P11_eachMissingObjectIsRepaired() throws Exception {
+        String schema = server.install();
+        String drops = """
+                SELECT string_agg(statement, ';' ORDER BY statement) FROM (
+                  SELECT 'DROP ROUTINE ' || oid::regproc FROM pg_proc WHERE pronamespace = '%1$s'::regnamespace
+                  UNION SELECT coalesce('ALTER TABLE ' || conrelid::regclass || ' DROP CONSTRAINT ' || conname,
+                                        'DROP ' || replace(type, 'composite', '') || ' ' || identity)
+                  FROM pg_class c LEFT JOIN pg_constraint ON conindid = c.oid, pg_identify_object(c.tableoid, c.oid, 0)
+                  WHERE relnamespace = '%1$s'::regnamespace) drops (statement)""".formatted(schema);
+        try (Connection connection = server.connect()) {
+            String all = TestServer.sql(connection, drops);
+            for (String drop : all.split(";", -1)) {
+                TestServer.sql(connection, drop + " CASCADE");
+                TestServer.sql(connection, PostgresSchema.sql(schema));
+                assertThat(TestServer.sql(connection, drops)).as(drop).isEqualTo(all);
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void P1_aDumpOfVersion1CanReplaceVersion2() throws Exception {
+        String schema = server.installFirstVersion();
+        server.shell("pg_dump -Fc -f first.dump -n " + schema);
+        server.sql(PostgresSchema.sql(schema));
+        try (LockClient client = server.config(schema).build().connect()) {
+            Lease before = client.lock("a").acquire();
+            server.shell("pg_restore --clean --if-exists -d postgres first.dump -n " + schema);
+            server.sql(PostgresSchema.sql(schema));
+            assertThat(server.sql("SELECT " + schema + ".recover() > '0'")).isEqualTo("t");
+            server.sql("UPDATE " + schema + ".setting SET paused_until = NULL");
+            assertThat(client.lock("a").acquire().token()).isGreaterThan(before.token());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void P11_theOwnerOfTheDatabaseCanStillDumpIt() throws IOException {
+        Files.writeString(server.folder().resolve("schema.sql"), PostgresSchema.sql());
+        assertThat(
+                        server.shell(
+                                "createuser dumper; createdb -O dumper dumped; sql dumped -f schema.sql; pg_dump -U dumper dumped"))
+                .contains("COPY claviger.record");
+    }
+
+    @Test
+    void P1_maintenanceEndsNoLock_andACounterThatIsSetBackRepeatsNoToken() throws Exception {
+        String schema = server.install();
+        try (LockClient client = server.config(schema).build().connect()) {
+            Lease held = client.lock("a").acquire();
+            server.sql("VACUUM (FULL, FREEZE) %1$s.origin, %1$s.setting, %1$s.session, %1$s.claim".formatted(schema));
+            server.sql("SELECT setval('%s.counter', %d)"
+                    .formatted(schema, held.token().value() - 100_000));
+            held.renew();
+            assertThat(client.lock("b").acquire().token()).isGreaterThan(held.token());
+        }
+    }
+
+    @Test
+    void theViewsShowLocksAndRunsAsText() throws Exception {
+        String schema = server.install();
+        String runs = "SELECT string_agg(concat_ws('|', job, key, state, attempts, duration IS NULL), ' ') FROM "
+                + schema + ".runs";
+        try (LockClient client = server.config(schema).label("Jörg").build().connect()) {
+            client.once("rechnung/müller", "a/100%").run(attempt -> {
+                assertThat(server.sql("SELECT name || ' ' || client FROM " + schema + ".locks"))
+                        .isEqualTo("rechnung/müller Jörg");
+                assertThat(server.sql(runs)).isEqualTo("rechnung/müller|a/100%|running|1|t");
+            });
+            String run = "format=1&more=1&state=running&attempts=2&host=b%C3%BCro+1&token=7&started_ms=1000";
+            Map.of(
+                            "dead/1",
+                            run,
+                            "dead/%other",
+                            run,
+                            "dead/2",
+                            run.replace("=2", "=x"),
+                            "dead/3",
+                            "format=1&due=1",
+                            "dead/4",
+                            "\0%")
+                    .forEach((key, value) -> client.keyValues().put(".claviger/once/" + key, Value.text(value)));
+
+            assertThat(server.sql(runs)).isEqualTo("dead|1|abandoned|2|t rechnung/müller|a/100%|succeeded|1|f");
+            assertThat(server.sql("SELECT host FROM " + schema + ".runs")).isEqualTo("büro 1");
+            assertThat(server.sql("SELECT " + schema + ".readable('a\\000')")).isEqualTo("a\\000");
+        }
+    }
+}

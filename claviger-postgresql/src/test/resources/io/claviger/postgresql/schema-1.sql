@@ -1,0 +1,770 @@
+-- Claviger's locks and records in PostgreSQL, schema version 1. Needs no superuser and no extension.
+-- It is one statement, so it takes effect as a whole or not at all. Running it again changes nothing.
+--
+-- A role other than the owner needs these rights:
+--   GRANT USAGE ON SCHEMA "claviger" TO app;
+--   GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA "claviger" TO app;
+--
+-- The functions follow io.claviger.engine.Step. Four rules keep them correct and free of deadlocks:
+--   1. A claim or a live record changes only under the gate of its name: an advisory lock of the transaction.
+--   2. A call locks its own session, then all its gates in ascending order, and then reads the clock.
+--   3. A call never waits for the row of another session.
+--   4. A call commits before it answers, so no gate ever waits for a client.
+-- Names, keys and labels are UTF-8 in bytea, because text cannot contain U+0000. Durations are nanoseconds.
+
+DO $install$
+DECLARE
+    previous_path text := current_setting('search_path');
+    routine text;
+BEGIN
+IF to_regnamespace($$"claviger"$$) IS NULL THEN
+    CREATE SCHEMA "claviger";
+ELSIF to_regprocedure($$"claviger".schema_version()$$) IS NOT NULL THEN
+    RAISE NOTICE 'Claviger''s schema is already installed, in version %. Nothing was changed',
+        (SELECT version FROM "claviger".schema_version());
+    RETURN;
+ELSIF EXISTS (SELECT FROM pg_depend
+              WHERE refobjid = to_regnamespace($$"claviger"$$) AND refclassid = 'pg_namespace'::regclass
+                AND deptype = 'n') THEN
+    RAISE 'the schema % contains other objects. Claviger needs a schema of its own', $$"claviger"$$;
+END IF;
+SET LOCAL search_path = "claviger", pg_temp;
+
+-- Counts tokens, versions, sessions and places in queues. With a cache, tokens would go back between connections.
+CREATE SEQUENCE counter CACHE 1 MAXVALUE 9007199254740991;
+
+CREATE TABLE setting (
+    version       int PRIMARY KEY,
+    oldest_client int NOT NULL,                     -- the oldest version whose clients still work with this schema
+    pause         interval NOT NULL DEFAULT '30 s', -- after a fail-over. Set it to 0 if replication is synchronous
+    longest_ttl   interval NOT NULL DEFAULT '0',    -- of all sessions so far. The pause is at least this long
+    paused_until  timestamptz,
+    started       timestamptz,                      -- the start of the server that last used these tables
+    tables        oid,                              -- changes when a dump is restored
+    lineage       text                              -- changes when a standby is promoted, or the data is copied
+);
+INSERT INTO setting VALUES (1, 1);
+
+CREATE TYPE reply AS (seq bigint, answer text, key uuid, number bigint);
+
+CREATE TYPE command AS (
+    seq bigint, op text, key uuid, name bytea, permits int, capacity int, wait boolean, lease bigint,
+    automatic boolean, minimum bigint, actor bytea, unused boolean, ticket uuid,
+    record bytea, value bytea, expected bigint, token bigint);
+
+CREATE TABLE session (
+    id         bigint PRIMARY KEY,
+    secret     uuid NOT NULL,
+    attachment int NOT NULL DEFAULT 1,
+    ttl        bigint NOT NULL,
+    since      timestamptz NOT NULL,
+    until      timestamptz NOT NULL,
+    started    timestamptz NOT NULL,                -- copies from setting, which save each call a query
+    tables     oid NOT NULL,
+    listens    boolean NOT NULL,
+    last_seq   bigint NOT NULL DEFAULT 0,
+    prior_seq  bigint NOT NULL DEFAULT 0,           -- last_seq before the newest call
+    label      bytea NOT NULL,
+    replies    reply[] NOT NULL DEFAULT '{}'        -- unacknowledged answers that repeated() cannot derive (S8)
+) WITH (fillfactor = 30, vacuum_truncate = off);
+
+-- A request: first a waiter, then a grant. No request overtakes another, so the grants of a lock are its oldest claims.
+CREATE TABLE claim (
+    key        uuid PRIMARY KEY,
+    lock       bytea NOT NULL,                      -- SHA-256 of the name; a name can be too long for an index
+    place      bigint NOT NULL,
+    name       bytea NOT NULL,
+    capacity   int NOT NULL,
+    permits    int NOT NULL,
+    session    bigint,                              -- NULL if the grant is parked, or only its minimum time is running
+    parked     boolean NOT NULL DEFAULT false,
+    token      bigint,                              -- NULL for a waiter
+    lease      bigint,
+    automatic  boolean NOT NULL,                    -- whether heartbeats renew the lease
+    until      timestamptz,
+    minimum    bigint,
+    kept_until timestamptz,
+    revoked    boolean NOT NULL DEFAULT false,
+    since      timestamptz NOT NULL,
+    actor      bytea,
+    label      bytea NOT NULL
+) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 5000, vacuum_truncate = off);
+CREATE INDEX ON claim (lock, place);
+CREATE INDEX ON claim (session) WHERE lease IS NOT NULL OR revoked;
+
+CREATE TABLE record (
+    key     bytea PRIMARY KEY,                      -- the order of UTF-8 bytes is the order of code points (K7)
+    value   bytea NOT NULL,
+    version bigint NOT NULL,
+    until   timestamptz
+);
+CREATE INDEX ON record (until) WHERE until IS NOT NULL;
+
+-- ---------------------------------------------------------------------------------------------- helpers
+
+CREATE FUNCTION clock() RETURNS timestamptz LANGUAGE sql AS $$ SELECT clock_timestamp() $$;
+
+CREATE FUNCTION later(start timestamptz, nanos bigint) RETURNS timestamptz LANGUAGE sql STABLE
+AS $$ SELECT start + (nanos + 999) / 1000 * interval '1 microsecond' $$;
+
+CREATE FUNCTION nanos(span interval) RETURNS bigint LANGUAGE sql IMMUTABLE
+AS $$ SELECT (extract(epoch FROM span) * 1000000)::bigint * 1000 $$;
+
+-- All names share 1,024 gates, so the clients cannot fill PostgreSQL's table of locks.
+CREATE FUNCTION gate(lock bytea) RETURNS int LANGUAGE sql IMMUTABLE
+AS $$ SELECT get_byte(lock, 0) * 4 + get_byte(lock, 1) % 4 $$;
+
+-- Takes the gates of locks, and of the locks of claims. Returns the gates.
+CREATE FUNCTION enter(locks bytea[], keys uuid[]) RETURNS int[] LANGUAGE plpgsql AS $$
+DECLARE
+    gates int[];
+    g int;
+    taken text;
+BEGIN
+    IF cardinality(locks) = 1 AND cardinality(keys) = 0 THEN
+        gates := ARRAY[gate(locks[1])];
+    ELSIF cardinality(locks) = 0 AND cardinality(keys) = 1 THEN
+        gates := ARRAY(SELECT gate(lock) FROM claim WHERE key = keys[1]);
+    ELSE
+        gates := ARRAY(SELECT gate(l) FROM unnest(locks) l
+                       UNION ALL SELECT gate(lock) FROM claim WHERE key = ANY (keys) ORDER BY 1);
+    END IF;
+    FOREACH g IN ARRAY gates LOOP
+        -- An assignment costs much less than PERFORM.
+        taken := pg_advisory_xact_lock('claim'::regclass::oid::int, g);
+    END LOOP;
+    RETURN gates;
+END $$;
+
+-- Handles a restart, a fail-over or a restore. Returns the rest of the pause after it; NULL if there is none.
+CREATE FUNCTION recover() RETURNS interval LANGUAGE plpgsql AS $$
+DECLARE
+    s setting;
+    t timestamptz;
+    line text;
+BEGIN
+    SELECT * INTO STRICT s FROM setting;
+    IF s.started IS DISTINCT FROM pg_postmaster_start_time() OR s.tables <> 'session'::regclass THEN
+        SELECT * INTO STRICT s FROM setting FOR UPDATE;
+    END IF;
+    t := clock();
+    IF s.started IS DISTINCT FROM pg_postmaster_start_time() OR s.tables <> 'session'::regclass THEN
+        -- The counter may have gone back (P1), and this host's clock may be ahead.
+        PERFORM setval('counter', greatest(nextval('counter'), (extract(epoch FROM t) * 1000000)::bigint));
+        UPDATE session SET until = greatest(until, later(t, ttl)), started = pg_postmaster_start_time(),
+                           tables = 'session'::regclass;
+        line := (SELECT oid FROM pg_database WHERE datname = current_database()) || '/' || 'session'::regclass::oid;
+        BEGIN
+            line := line || '/' || left(pg_walfile_name(pg_current_wal_lsn()), 8);
+            line := line || '/' || (pg_control_system()).system_identifier;
+        EXCEPTION WHEN OTHERS THEN
+            NULL; -- Servers with shared storage may lack these functions.
+        END;
+        IF line <> s.lineage AND s.pause > '0' THEN
+            -- Confirmed grants and releases may be missing. Begin without sessions, when all holders have stopped (P3).
+            s.paused_until := greatest(s.paused_until, t + s.pause, t + s.longest_ttl, (SELECT max(until) FROM session));
+            DELETE FROM session;
+        ELSIF line <> s.lineage THEN
+            UPDATE claim SET until = greatest(until, later(t, lease)) WHERE session IS NOT NULL AND until IS NOT NULL;
+        END IF;
+        UPDATE setting SET started = pg_postmaster_start_time(), tables = 'session'::regclass, lineage = line,
+                           paused_until = s.paused_until;
+    END IF;
+    RETURN CASE WHEN s.paused_until > t THEN s.paused_until - t END;
+END $$;
+
+-- A notification only wakes a client, which then asks. Every user of the database can send one.
+CREATE FUNCTION wake(whom bigint, why text) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM pg_notify('claviger_' || id, why) FROM session WHERE id = whom AND listens;
+END $$;
+
+-- Deletes an expired session. Returns false if a call of its client is in progress, because that may renew it.
+CREATE FUNCTION expire(whom bigint, t timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    DELETE FROM session WHERE id = (SELECT id FROM session WHERE id = whom AND until < t FOR UPDATE SKIP LOCKED);
+    RETURN NOT EXISTS (SELECT FROM session WHERE id = whom);
+END $$;
+
+-- Ends a claim. Returns true if its permits stay taken for the rest of its minimum time (S15).
+CREATE FUNCTION finish(c claim, t timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    IF c.kept_until > t AND NOT c.revoked THEN
+        UPDATE claim SET session = NULL, parked = false, actor = NULL, until = kept_until WHERE key = c.key;
+        RETURN true;
+    END IF;
+    DELETE FROM claim WHERE key = c.key;
+    RETURN false;
+END $$;
+
+-- Ends the expired claims of a lock, and then grants to the oldest waiters (S5, L1, L2).
+CREATE FUNCTION settle(l bytea, t timestamptz, me bigint, OUT size int, OUT used bigint, OUT waiting boolean)
+LANGUAGE plpgsql AS $$
+DECLARE
+    r pg_catalog.record;
+    c claim;
+    ended boolean;
+BEGIN
+    used := 0;
+    waiting := false;
+    FOR r IN SELECT k, (SELECT s.until FROM session s WHERE s.id = k.session) AS alive_until
+             FROM claim k WHERE k.lock = l ORDER BY k.place LOOP
+        c := r.k;
+        ended := c.until < t OR (c.session IS NOT NULL AND r.alive_until IS NULL);
+        IF ended IS NOT TRUE AND r.alive_until < t THEN
+            ended := expire(c.session, t);
+        END IF;
+        IF ended THEN
+            CONTINUE WHEN NOT finish(c, t);
+        ELSIF c.token IS NULL THEN
+            waiting := used + c.permits > c.capacity OR r.alive_until < t;
+            size := c.capacity;
+            EXIT WHEN waiting;
+            UPDATE claim SET token = nextval('counter'), since = t, until = later(t, lease),
+                             kept_until = later(t, minimum) WHERE key = c.key;
+            IF c.session <> me THEN
+                PERFORM wake(c.session, 'granted');
+            END IF;
+        END IF;
+        size := c.capacity;
+        used := used + c.permits;
+    END LOOP;
+END $$;
+
+-- Returns whether settle() has work to do. Needs no gate.
+CREATE FUNCTION is_due(l bytea, t timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    r pg_catalog.record;
+    used bigint := 0;
+BEGIN
+    FOR r IN SELECT k.session, k.until, k.token, k.permits, k.capacity,
+                    (SELECT s.until FROM session s WHERE s.id = k.session) AS alive_until
+             FROM claim k WHERE k.lock = l ORDER BY k.place LOOP
+        used := used + r.permits;
+        IF least(r.until, r.alive_until) < t OR (r.session IS NOT NULL AND r.alive_until IS NULL) THEN
+            RETURN true;
+        ELSIF r.token IS NULL THEN
+            RETURN used <= r.capacity;
+        END IF;
+    END LOOP;
+    RETURN false;
+END $$;
+
+-- Returns the current state of a session's request.
+CREATE FUNCTION state_of(q command, me bigint, t timestamptz) RETURNS reply LANGUAGE plpgsql AS $$
+DECLARE
+    c claim;
+BEGIN
+    SELECT * INTO c FROM claim WHERE key = q.key;
+    IF c.session IS DISTINCT FROM me OR c.revoked OR c.until < t THEN
+        RETURN (q.seq, 'not_held'::text, q.key, NULL::bigint);
+    END IF;
+    RETURN (q.seq, CASE WHEN c.token IS NULL THEN 'queued' ELSE 'granted' END, q.key, c.token);
+END $$;
+
+-- ---------------------------------------------------------------------------------------------- commands
+
+-- Answers a command that has already taken effect (S8). The answers granted, queued and released are not stored.
+CREATE FUNCTION repeated(q command, s session, t timestamptz) RETURNS reply LANGUAGE plpgsql AS $$
+DECLARE
+    r reply;
+BEGIN
+    SELECT * INTO r FROM unnest(s.replies) k WHERE k.seq = q.seq;
+    IF r.answer IS NULL AND q.op = 'release' THEN
+        RETURN (q.seq, 'released'::text, q.key, NULL::bigint);
+    ELSIF r.answer IS NULL OR (r.answer = 'renewed' AND (state_of(q, s.id, t)).answer = 'not_held') THEN
+        RETURN state_of(q, s.id, t);
+    END IF;
+    RETURN r;
+END $$;
+
+-- Requests a name that is in use.
+CREATE FUNCTION acquire(q command, s session, t timestamptz) RETURNS reply LANGUAGE plpgsql AS $$
+DECLARE
+    l bytea := sha256(q.name);
+    state pg_catalog.record := settle(l, t, s.id);
+    free boolean := NOT state.waiting AND state.used + q.permits <= q.capacity;
+    n bigint;
+BEGIN
+    IF state.size IS NOT NULL THEN
+        IF EXISTS (SELECT FROM claim WHERE key = q.key) THEN
+            RETURN state_of(q, s.id, t);
+        ELSIF state.size <> q.capacity THEN
+            RETURN (q.seq, 'CAPACITY_MISMATCH'::text, q.key, n);
+        ELSIF NOT free AND NOT q.wait THEN
+            RETURN (q.seq, 'not_granted'::text, q.key, n);
+        END IF;
+    END IF;
+    n := nextval('counter');
+    INSERT INTO claim (key, lock, place, name, capacity, permits, session, lease, automatic, minimum, since, actor,
+                       label, token, until, kept_until)
+    VALUES (q.key, l, n, q.name, q.capacity, q.permits, s.id, q.lease, q.automatic, q.minimum, t, q.actor, s.label,
+            CASE WHEN free THEN n END, CASE WHEN free THEN later(t, q.lease) END,
+            CASE WHEN free THEN later(t, q.minimum) END);
+    RETURN (q.seq, CASE WHEN free THEN 'granted' ELSE 'queued' END, q.key, n);
+END $$;
+
+-- Applies a command that names a claim by its key or ticket.
+CREATE FUNCTION change(q command, s session, t timestamptz, gates int[]) RETURNS reply LANGUAGE plpgsql AS $$
+DECLARE
+    c claim;
+    r reply := (q.seq, 'not_held'::text, q.key, NULL::bigint);
+    own boolean;
+    held boolean;
+BEGIN
+    SELECT * INTO c FROM claim
+    WHERE key = CASE q.op WHEN 'adopt' THEN q.ticket ELSE q.key END AND gate(lock) = ANY (gates);
+    own := c.session = s.id;
+    held := c.token IS NOT NULL AND (c.until IS NULL OR c.until >= t);
+    IF q.op = 'withdraw' THEN
+        IF own AND held AND NOT c.revoked THEN
+            RETURN (q.seq, 'granted'::text, q.key, c.token);
+        ELSIF own THEN
+            DELETE FROM claim WHERE key = c.key;
+        END IF;
+        r.answer := 'withdrawn';
+    ELSIF q.op = 'release' AND c.token IS NOT NULL THEN
+        IF q.unused THEN
+            DELETE FROM claim WHERE key = c.key;
+        ELSE
+            held := held AND (c.session IS NOT NULL OR c.parked);
+            PERFORM finish(c, t);
+        END IF;
+        IF NOT own THEN
+            PERFORM wake(c.session, 'lost');
+        END IF;
+        r.answer := CASE WHEN held THEN 'released' ELSE 'not_held' END;
+    ELSIF q.op = 'renew' AND held AND own AND NOT c.revoked THEN
+        UPDATE claim SET lease = coalesce(q.lease, lease), until = later(t, coalesce(q.lease, lease))
+        WHERE key = c.key;
+        RETURN (q.seq, 'renewed'::text, q.key, coalesce(q.lease, c.lease, 0));
+    ELSIF q.op = 'hand_off' AND held AND own AND NOT c.revoked THEN
+        UPDATE claim SET key = q.ticket, session = NULL, parked = true, actor = NULL, since = t,
+                         until = later(t, q.lease) WHERE key = c.key;
+        RETURN (q.seq, 'handed_off'::text, q.key, c.token);
+    ELSIF q.op = 'adopt' AND held AND c.parked THEN
+        UPDATE claim SET key = q.key, session = s.id, parked = false, token = nextval('counter'), since = t,
+                         lease = q.lease, automatic = q.automatic, until = later(t, q.lease), actor = q.actor,
+                         label = s.label WHERE key = c.key RETURNING token INTO r.number;
+        RETURN (q.seq, 'granted'::text, q.key, r.number);
+    END IF;
+    IF c.lock IS NOT NULL THEN
+        PERFORM settle(c.lock, t, s.id);
+    END IF;
+    RETURN r;
+END $$;
+
+CREATE FUNCTION write(q command, s session, t timestamptz) RETURNS reply LANGUAGE plpgsql AS $$
+DECLARE
+    v bigint;
+BEGIN
+    IF length(q.record) NOT BETWEEN 1 AND 2048 THEN
+        -- An entry of a B-tree index has at most 2,704 bytes.
+        RETURN (q.seq, 'INVALID_RECORD_KEY'::text, q.key, v);
+    END IF;
+    IF q.name IS NOT NULL THEN
+        PERFORM settle(sha256(q.name), t, s.id);
+        IF NOT EXISTS (SELECT FROM claim
+                       WHERE lock = sha256(q.name) AND token = q.token AND session IS NOT NULL AND NOT revoked) THEN
+            RETURN (q.seq, 'NOT_HOLDING'::text, q.key, v);
+        END IF;
+    END IF;
+    v := coalesce((SELECT version FROM record WHERE key = q.record AND (until IS NULL OR until >= t)), 0);
+    IF q.expected <> v THEN
+        RETURN (q.seq, 'version_mismatch'::text, q.key, v);
+    ELSIF q.op = 'delete' THEN
+        DELETE FROM record WHERE key = q.record;
+        RETURN (q.seq, 'deleted'::text, q.key, v);
+    END IF;
+    v := nextval('counter');
+    INSERT INTO record VALUES (q.record, q.value, v, later(t, q.lease))
+    ON CONFLICT (key) DO UPDATE SET value = excluded.value, version = excluded.version, until = excluded.until;
+    RETURN (q.seq, 'put'::text, q.key, v);
+END $$;
+
+-- ---------------------------------------------------------------------------------------------- sessions
+
+-- Returns the id of a new session. During the pause after a fail-over, returns the rest of it in seconds, negated.
+CREATE FUNCTION open_session(secret uuid, ttl bigint, label bytea, listens boolean) RETURNS bigint
+LANGUAGE plpgsql AS $$
+DECLARE
+    paused interval := recover();
+    n bigint;
+BEGIN
+    IF paused IS NOT NULL THEN
+        RETURN -ceil(extract(epoch FROM paused));
+    END IF;
+    -- A promoted standby may lack this session, but it knows that earlier ones were as long (P3).
+    UPDATE setting SET longest_ttl = ttl / 1000 * interval '1 microsecond' WHERE nanos(longest_ttl) < ttl / 1000 * 1000;
+    n := nextval('counter');
+    INSERT INTO session (id, secret, ttl, since, until, started, tables, label, listens)
+    VALUES (n, secret, ttl, clock(), later(clock(), ttl), pg_postmaster_start_time(), 'session'::regclass, label,
+            listens);
+    RETURN n;
+END $$;
+
+-- Applies commands in their order, each once. Then it reports which waiters were granted and which claims are lost.
+--   purpose   'heartbeat' renews the session and its leases; 'end' ends the session after the commands;
+--             'poll' ends expired claims that block the waiters; '' does none of these
+--   waiting   keys that the client believes to wait
+--   holding   keys that the client believes to hold. A heartbeat must name all of them (S7)
+-- Answers in upper case are constants of io.claviger.engine.Rejection. Notifications have no seq.
+CREATE FUNCTION exchange(me bigint, my_secret uuid, my_attachment int, acknowledged bigint, purpose text,
+                         batch command[], waiting uuid[], holding uuid[]) RETURNS reply[]
+LANGUAGE plpgsql AS $$
+DECLARE
+    writes boolean := cardinality(batch) > 0 OR purpose IN ('heartbeat', 'end');
+    own bytea[] := '{}';
+    locks bytea[] := '{}';
+    keys uuid[] := '{}';
+    answers reply[];
+    stored reply[];
+    gates int[];
+    s session;
+    q command;
+    r reply;
+    l bytea;
+    n bigint;
+    shared boolean;
+    t timestamptz;
+BEGIN
+    FOR attempt IN 1..2 LOOP
+        IF writes THEN
+            -- Waits for an earlier call of this client whose connection has broken.
+            UPDATE session SET attachment = my_attachment, prior_seq = last_seq,
+                               last_seq = greatest(last_seq, (batch[cardinality(batch)]).seq)
+            WHERE id = me AND secret = my_secret AND attachment <= my_attachment
+              AND started = pg_postmaster_start_time() AND tables = tableoid
+            RETURNING * INTO s;
+        ELSE
+            SELECT * INTO s FROM session
+            WHERE id = me AND secret = my_secret AND attachment <= my_attachment
+              AND started = pg_postmaster_start_time() AND tables = tableoid;
+        END IF;
+        EXIT WHEN FOUND;
+        PERFORM recover();
+    END LOOP;
+
+    IF purpose = 'heartbeat' THEN
+        own := ARRAY(SELECT DISTINCT lock FROM claim
+                     WHERE session = s.id AND (revoked OR (automatic AND lease IS NOT NULL)));
+    ELSIF purpose = 'end' THEN
+        own := ARRAY(SELECT DISTINCT lock FROM claim WHERE key = ANY (waiting || holding) AND session = s.id);
+    ELSIF purpose = 'poll' THEN
+        own := ARRAY(SELECT w.lock FROM (SELECT DISTINCT lock FROM claim WHERE key = ANY (waiting) OFFSET 0) w
+                     WHERE is_due(w.lock, clock()));
+    END IF;
+    FOREACH q IN ARRAY batch LOOP
+        IF q.record IS NOT NULL THEN
+            locks := locks || sha256(q.record);
+        END IF;
+        IF q.name IS NOT NULL THEN
+            locks := locks || sha256(q.name);
+        ELSIF q.key IS NOT NULL THEN
+            keys := keys || CASE q.op WHEN 'adopt' THEN q.ticket ELSE q.key END;
+        END IF;
+    END LOOP;
+    IF writes OR own <> '{}' THEN
+        gates := enter(own || locks, keys);
+    END IF;
+    t := clock();
+    IF s.id IS NULL OR s.until < t THEN
+        -- The deletion keeps a restart, or a clock that is set back, from reviving the session.
+        PERFORM expire(s.id, t);
+        RETURN ARRAY[(NULL, 'UNKNOWN_SESSION', NULL, NULL)::reply];
+    END IF;
+
+    IF purpose IN ('heartbeat', 'poll') THEN
+        FOREACH l IN ARRAY own LOOP
+            PERFORM settle(l, t, me);
+        END LOOP;
+    END IF;
+    IF purpose = 'heartbeat' THEN
+        -- A revoked grant lasts until the last renewal before this one has ended.
+        UPDATE claim SET until = CASE WHEN revoked THEN least(until, s.until) ELSE later(t, lease) END
+        WHERE session = me AND token IS NOT NULL AND (revoked OR (automatic AND lease IS NOT NULL))
+          AND gate(lock) = ANY (gates);
+        UPDATE session SET until = greatest(until, later(t, ttl)) WHERE id = me;
+    END IF;
+
+    -- An unused name is taken, and a plain grant is released, with one statement each.
+    FOREACH q IN ARRAY batch LOOP
+        IF q.seq <= s.prior_seq THEN
+            r := repeated(q, s, t);
+        ELSIF q.op = 'acquire' THEN
+            l := sha256(q.name);
+            n := nextval('counter');
+            INSERT INTO claim (key, lock, place, name, capacity, permits, session, lease, automatic, minimum, since,
+                               actor, label, token, until, kept_until)
+            SELECT q.key, l, n, q.name, q.capacity, q.permits, me, q.lease, q.automatic, q.minimum, t,
+                   q.actor, s.label, n, later(t, q.lease), later(t, q.minimum)
+            WHERE NOT EXISTS (SELECT FROM claim WHERE lock = l);
+            IF FOUND THEN
+                answers := answers || (q.seq, 'granted', q.key, n)::reply;
+                CONTINUE;
+            END IF;
+            r := acquire(q, s, t);
+        ELSIF q.op = 'release' THEN
+            DELETE FROM claim c
+            WHERE key = q.key AND session = me AND token IS NOT NULL AND kept_until IS NULL
+              AND (until IS NULL OR until >= t) AND gate(lock) = ANY (gates)
+            RETURNING lock, EXISTS (SELECT FROM claim o WHERE o.lock = c.lock AND o.place > c.place) INTO l, shared;
+            IF FOUND THEN
+                IF shared THEN
+                    PERFORM settle(l, t, me);
+                END IF;
+                answers := answers || (q.seq, 'released', q.key, NULL)::reply;
+                CONTINUE;
+            END IF;
+            r := change(q, s, t, gates);
+        ELSIF q.op IN ('put', 'delete') THEN
+            r := write(q, s, t);
+        ELSIF q.op IN ('withdraw', 'renew', 'hand_off', 'adopt') THEN
+            r := change(q, s, t, gates);
+        ELSE
+            RAISE 'unknown command %', q.op;
+        END IF;
+        answers := answers || r;
+        IF r.answer = 'queued' THEN
+            waiting := waiting || q.key;
+        ELSIF r.answer NOT IN ('granted', 'released') AND q.seq > s.prior_seq THEN
+            stored := stored || r;
+        END IF;
+    END LOOP;
+
+    IF purpose = 'end' THEN
+        PERFORM wake(me, 'end');
+        DELETE FROM session WHERE id = me;
+        FOREACH l IN ARRAY own LOOP
+            DELETE FROM claim WHERE lock = l AND session = me AND token IS NULL;
+            PERFORM settle(l, t, me);
+        END LOOP;
+        RETURN answers;
+    ELSIF stored IS NOT NULL OR (writes AND s.replies[1].seq <= acknowledged) THEN
+        UPDATE session SET replies = ARRAY(SELECT k FROM unnest(replies) k WHERE k.seq > acknowledged) || stored
+        WHERE id = me;
+    END IF;
+    IF cardinality(waiting) > 0 OR cardinality(holding) > 0 THEN
+        answers := answers || ARRAY(
+            SELECT (NULL, k.answer, k.key, k.token)::reply
+            FROM (SELECT a.key, c.token,
+                         CASE WHEN c.session IS DISTINCT FROM me OR c.until < t OR c.revoked THEN 'lost'
+                              WHEN NOT a.waits AND c.token IS NULL THEN 'lost'
+                              WHEN a.waits AND c.token IS NOT NULL THEN 'granted' END AS answer
+                  FROM (SELECT unnest(waiting), true UNION ALL SELECT unnest(holding), false) a (key, waits)
+                  LEFT JOIN LATERAL (SELECT * FROM claim WHERE key = a.key LIMIT 1) c ON true) k
+            WHERE k.answer IS NOT NULL);
+    END IF;
+    RETURN answers;
+END $$;
+
+-- Deletes expired rows that no client has asked for (L8). Returns true if the caller should call it again.
+CREATE FUNCTION sweep() RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    t timestamptz := clock();
+    due bytea[];
+    sessions int;
+    records int;
+BEGIN
+    IF recover() IS NOT NULL THEN
+        RETURN false;
+    END IF;
+    due := ARRAY(SELECT DISTINCT c.lock FROM claim c LEFT JOIN session s ON s.id = c.session
+                 WHERE least(c.until, s.until) < t OR (c.session IS NOT NULL AND s.id IS NULL) LIMIT 100);
+    PERFORM enter(due, '{}');
+    DELETE FROM session WHERE id = ANY (ARRAY(SELECT id FROM session WHERE until < t LIMIT 1000 FOR UPDATE SKIP LOCKED));
+    GET DIAGNOSTICS sessions = ROW_COUNT;
+    DELETE FROM claim c
+    WHERE lock = ANY (due) AND token IS NULL AND NOT EXISTS (SELECT FROM session WHERE id = c.session);
+    PERFORM settle(l, clock(), 0) FROM unnest(due) l;
+    DELETE FROM record WHERE key = ANY (ARRAY(SELECT key FROM record WHERE until < t LIMIT 1000 FOR UPDATE SKIP LOCKED));
+    GET DIAGNOSTICS records = ROW_COUNT;
+    RETURN sessions = 1000 OR records = 1000 OR cardinality(due) = 100;
+END $$;
+
+-- Takes grants back and returns their number: SELECT "claviger".unlock('db/migrate'). Needs rights on the tables.
+CREATE FUNCTION unlock(lock_name bytea, oldest bigint DEFAULT 0, newest bigint DEFAULT 9007199254740991,
+                       at_once boolean DEFAULT false, only_key uuid DEFAULT NULL) RETURNS int LANGUAGE plpgsql AS $$
+DECLARE
+    l bytea := sha256(lock_name);
+    n int := 0;
+    c claim;
+BEGIN
+    IF current_setting('transaction_isolation') <> 'read committed' THEN
+        RAISE 'Claviger needs the isolation level READ COMMITTED';
+    END IF;
+    PERFORM recover();
+    PERFORM enter(ARRAY[l], '{}');
+    PERFORM settle(l, clock(), 0);
+    FOR c IN SELECT * FROM claim
+             WHERE lock = l AND token BETWEEN oldest AND newest AND key = coalesce(only_key, key) LOOP
+        IF at_once OR c.session IS NULL THEN
+            DELETE FROM claim WHERE key = c.key;
+        ELSE
+            UPDATE claim SET revoked = true WHERE key = c.key;
+        END IF;
+        PERFORM wake(c.session, 'lost');
+        n := n + 1;
+    END LOOP;
+    PERFORM settle(l, clock(), 0);
+    RETURN n;
+END $$;
+
+-- ---------------------------------------------------------------------------------------------- transactions
+
+-- Clients change data through these procedures. Only a procedure can commit without another message of its client.
+
+-- Begins a transaction that is safe whatever the defaults of the role or the pool are. An older snapshot would miss the
+-- grant of the call that had the gate before. The client must see the warning of a cancelled wait for the standby.
+CREATE PROCEDURE begin_safely() LANGUAGE plpgsql AS $$
+BEGIN
+    COMMIT;
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    SET LOCAL client_min_messages = warning;
+    IF current_setting('synchronous_commit') IN ('off', 'local') THEN
+        SET LOCAL synchronous_commit = on;
+    END IF;
+END $$;
+
+CREATE PROCEDURE commit_exchange(me bigint, secret uuid, attachment int, acknowledged bigint, purpose text,
+                                 batch command[], waiting uuid[], holding uuid[], INOUT result text DEFAULT NULL)
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('transaction_isolation') <> 'read committed' OR current_setting('synchronous_commit') <> 'on'
+       OR current_setting('client_min_messages') = 'error' THEN
+        CALL "claviger".begin_safely();
+    END IF;
+    result := array_to_string(
+        "claviger".exchange(me, secret, attachment, acknowledged, purpose, batch, waiting, holding), ' ');
+    COMMIT;
+END $$;
+
+CREATE PROCEDURE commit_open(secret uuid, ttl bigint, label bytea, listens boolean, INOUT result text DEFAULT NULL)
+LANGUAGE plpgsql AS $$
+BEGIN
+    CALL "claviger".begin_safely();
+    result := "claviger".open_session(secret, ttl, label, listens);
+    COMMIT;
+END $$;
+
+CREATE PROCEDURE commit_sweep(INOUT result text DEFAULT NULL) LANGUAGE plpgsql AS $$
+BEGIN
+    CALL "claviger".begin_safely();
+    result := "claviger".sweep();
+    COMMIT;
+END $$;
+
+CREATE PROCEDURE commit_unlock(name bytea, oldest bigint, newest bigint, at_once boolean, key uuid,
+                               INOUT result text DEFAULT NULL) LANGUAGE plpgsql AS $$
+BEGIN
+    CALL "claviger".begin_safely();
+    result := "claviger".unlock(name, oldest, newest, at_once, key);
+    COMMIT;
+END $$;
+
+-- ---------------------------------------------------------------------------------------------- queries
+
+-- Queries take no gate. A client that is paused while it reads a long answer therefore blocks no other client.
+-- The price: a holder or record is missing for a moment if its renewal is still being committed when its time ends (P6).
+-- This view has no keys.
+CREATE VIEW live AS
+SELECT c.lock, c.place, c.name, c.capacity, c.permits, c.token, coalesce(c.session, 0) AS session,
+       CASE WHEN NOT c.parked THEN c.label END AS label, CASE WHEN NOT e.ended THEN c.actor END AS actor,
+       c.revoked, c.parked AND NOT e.ended AS parked, e.ended OR (c.session IS NULL AND NOT c.parked) AS kept,
+       nanos(n.t - c.since) AS age_nanos,
+       nanos(CASE WHEN e.ended THEN c.kept_until ELSE c.until END - n.t) AS left_nanos
+FROM claim c CROSS JOIN (SELECT clock() AS t) n LEFT JOIN session s ON s.id = c.session AND s.until >= n.t
+     CROSS JOIN LATERAL (SELECT ((c.session IS NOT NULL AND s.id IS NULL) OR c.until < n.t) IS TRUE AS ended) e
+WHERE NOT e.ended OR (c.kept_until > n.t AND NOT c.revoked);
+
+-- For people with psql.
+CREATE VIEW locks AS
+SELECT encode(name, 'escape') AS name,
+       CASE WHEN token IS NULL THEN 'waits' WHEN kept THEN 'kept' WHEN parked THEN 'parked'
+            WHEN revoked THEN 'revoked' ELSE 'holds' END AS state,
+       encode(label, 'escape') AS client, permits, capacity, token,
+       age_nanos / 1000 * interval '1 microsecond' AS age, left_nanos / 1000 * interval '1 microsecond' AS lease_left
+FROM live ORDER BY live.name, place;
+
+CREATE FUNCTION schema_version(OUT version int, OUT oldest_client int) LANGUAGE sql
+AS $$ SELECT version, oldest_client FROM setting $$;
+
+CREATE FUNCTION holders(lock_name bytea) RETURNS SETOF live LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN QUERY SELECT * FROM live WHERE lock = sha256(lock_name) AND token IS NOT NULL ORDER BY token LIMIT 1000;
+END $$;
+
+-- Reads the records from the key first to the key last, up to about 1 MiB. The row after that has no value: it only
+-- says that there are more.
+CREATE FUNCTION records(first bytea, last bytea, most int)
+RETURNS TABLE (key bytea, value bytea, version bigint, left_nanos bigint) LANGUAGE plpgsql AS $$
+DECLARE
+    t timestamptz := clock();
+    bytes bigint := 0;
+BEGIN
+    FOR key, value, version, left_nanos IN
+        SELECT r.key, r.value, r.version, nanos(r.until - t)
+        FROM record r WHERE r.key BETWEEN first AND last AND (r.until IS NULL OR r.until >= t)
+        ORDER BY r.key LIMIT most + 1
+    LOOP
+        IF most = 0 OR bytes >= 1048576 THEN
+            value := NULL;
+        END IF;
+        RETURN NEXT;
+        EXIT WHEN value IS NULL;
+        bytes := bytes + length(value);
+        most := most - 1;
+    END LOOP;
+END $$;
+
+-- Lists the claims of up to most names from first to last: for each name up to 1,000 grants, and then its oldest waiters.
+-- Only the first row of a name contains the name.
+CREATE FUNCTION list_claims(first bytea, last bytea, most int, most_waiters int)
+RETURNS TABLE (name bytea, capacity int, used bigint, waiting bigint, permits int, token bigint, session bigint,
+               label bytea, actor bytea, revoked boolean, parked boolean, kept boolean, age_nanos bigint,
+               left_nanos bigint) LANGUAGE sql AS $$
+    SELECT CASE WHEN position = 1 THEN name END, capacity, used, waiting, permits, token, session, label, actor,
+           revoked, parked, kept, age_nanos, left_nanos
+    FROM (SELECT *, dense_rank() OVER (ORDER BY name) AS rank,
+                 row_number() OVER (PARTITION BY name ORDER BY token, place) AS position,
+                 count(token) OVER whole AS grants, count(*) FILTER (WHERE token IS NULL) OVER whole AS waiting,
+                 sum(permits) FILTER (WHERE token IS NOT NULL) OVER whole AS used
+          FROM live WHERE name BETWEEN first AND last WINDOW whole AS (PARTITION BY name)) c
+    WHERE rank <= most AND (position = 1 OR position <= least(grants, 1000) OR position - grants BETWEEN 1 AND most_waiters)
+    ORDER BY rank, position
+$$;
+
+CREATE FUNCTION list_sessions(after bigint, most int)
+RETURNS TABLE (id bigint, label bytea, attachment int, age_nanos bigint, left_nanos bigint, claims bigint)
+LANGUAGE sql AS $$
+    SELECT id, label, attachment, nanos(clock() - since), nanos(until - clock()), c.claims
+    FROM session LEFT JOIN (SELECT session, count(*) AS claims FROM live GROUP BY 1) c ON c.session = id
+    WHERE id > after AND until >= clock() ORDER BY id LIMIT most
+$$;
+
+CREATE FUNCTION status(OUT schema_version int, OUT server text, OUT uptime_nanos bigint, OUT synced boolean,
+                       OUT last_number bigint, OUT locks bigint, OUT sessions bigint, OUT holders bigint,
+                       OUT waiters bigint) LANGUAGE sql AS $$
+    SELECT (SELECT version FROM setting), split_part(current_setting('server_version'), ' ', 1),
+           nanos(now() - pg_postmaster_start_time()), current_setting('fsync')::boolean,
+           (SELECT last_value FROM counter), count(DISTINCT lock),
+           (SELECT count(*) FROM session WHERE until >= clock()), count(token), count(*) - count(token)
+    FROM live
+$$;
+
+FOREACH routine IN ARRAY '{open_session, exchange, holders, records, sweep, unlock, schema_version, list_claims,
+                           list_sessions, status}'::text[] LOOP
+    EXECUTE format('ALTER FUNCTION %I SECURITY %s SET search_path FROM CURRENT SET lock_timeout = 2000 SET jit = off',
+                   routine, CASE routine WHEN 'unlock' THEN 'INVOKER' ELSE 'DEFINER' END);
+END LOOP;
+-- The tables are often empty when PostgreSQL makes a plan, and large when it uses the plan. So demand index scans.
+FOREACH routine IN ARRAY '{exchange, holders, records, sweep, unlock}'::text[] LOOP
+    EXECUTE format('ALTER FUNCTION %I SET plan_cache_mode = force_generic_plan SET enable_seqscan = off'
+                   || ' SET enable_bitmapscan = off', routine);
+END LOOP;
+REVOKE ALL ON ALL FUNCTIONS IN SCHEMA "claviger" FROM PUBLIC;
+GRANT EXECUTE ON ALL PROCEDURES IN SCHEMA "claviger" TO PUBLIC;
+-- Notes where the tables are now, so that even the first fail-over is noticed.
+PERFORM recover();
+PERFORM set_config('search_path', previous_path, true);
+END $install$;
