@@ -4,10 +4,13 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives ShedLock its locks. If a node crashes, its locks are free as soon as the node's session has expired, and not
@@ -21,15 +24,17 @@ import net.javacrumbs.shedlock.core.SimpleLock;
 public final class ClavigerLockProvider implements ExtensibleLockProvider {
     private final LockClient client;
     private final boolean parks;
+    private final @Nullable LockProvider other;
 
     /** Creates a provider. The caller closes the client. */
     public ClavigerLockProvider(LockClient client) {
-        this(client, false);
+        this(client, false, null);
     }
 
-    private ClavigerLockProvider(LockClient client, boolean parks) {
+    private ClavigerLockProvider(LockClient client, boolean parks, @Nullable LockProvider other) {
         this.client = client;
         this.parks = parks;
+        this.other = other;
     }
 
     /**
@@ -40,14 +45,40 @@ public final class ClavigerLockProvider implements ExtensibleLockProvider {
      * warning comes when the job ends or extends its lock.
      */
     public static ClavigerLockProvider untilLockAtMostFor(LockClient client) {
-        return new ClavigerLockProvider(client, true);
+        return new ClavigerLockProvider(client, true, null);
+    }
+
+    /**
+     * Returns a provider whose jobs also need the lock of another provider, for a rolling switch between the two. Its nodes exclude both the
+     * nodes that have only the other provider and those that have only Claviger's. These two kinds must never run at the same time.
+     */
+    public ClavigerLockProvider alongWith(LockProvider previous) {
+        return new ClavigerLockProvider(client, parks, Objects.requireNonNull(previous));
     }
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration wanted) {
         Duration atLeast = wanted.getLockAtLeastFor();
         LockOptions options = atLeast.isZero() ? LockOptions.DEFAULT : LockOptions.atLeast(atLeast);
-        return client.lock(wanted.getName(), options).tryAcquire().map(lease -> hold(lease, wanted));
+        return client.lock(wanted.getName(), options)
+                .tryAcquire()
+                .flatMap(lease -> other == null ? Optional.of(hold(lease, wanted)) : holdBoth(lease, other, wanted));
+    }
+
+    /** Claviger's lock comes first, because only it can be given back without its minimum time. */
+    private Optional<SimpleLock> holdBoth(Lease lease, LockProvider previous, LockConfiguration wanted) {
+        Optional<SimpleLock> second = Optional.empty();
+        Optional<SimpleLock> both = Optional.empty();
+        try {
+            second = previous.lock(wanted);
+            both = second.map(lock -> new BothLocks(hold(lease, wanted), lock));
+            return both;
+        } finally {
+            if (both.isEmpty()) {
+                lease.closeUnused();
+                second.ifPresent(SimpleLock::unlock);
+            }
+        }
     }
 
     private SimpleLock hold(Lease lease, LockConfiguration wanted) {
