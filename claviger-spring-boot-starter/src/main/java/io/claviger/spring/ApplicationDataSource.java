@@ -95,6 +95,9 @@ final class ApplicationDataSource {
         }
 
         static void check(String name, DataSource source) {
+            if (source instanceof DelegatingDataSource wrapper && wrapper.getTargetDataSource() != null) {
+                check(name, unwrapped(wrapper.getTargetDataSource()));
+            }
             if (source instanceof AbstractRoutingDataSource) {
                 throw new SettingException(
                         "The data source '" + name + "' routes to several databases, but all locks must be in one.",

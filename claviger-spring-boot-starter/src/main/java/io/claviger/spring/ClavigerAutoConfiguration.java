@@ -84,7 +84,7 @@ class ClavigerAutoConfiguration {
                 ClavigerProperties settings, ConfigurableApplicationContext context, OwnLocks locks) {
             Environment environment = context.getEnvironment();
             String url = DatabaseMode.url(environment, context.getClassLoader()).orElseThrow();
-            return DatabaseClient.open(url, settings.password(), program(environment), context.getBeanFactory())
+            return DatabaseClient.open(url, settings, program(environment), context.getBeanFactory())
                     .withListener(locks);
         }
 
@@ -93,6 +93,12 @@ class ClavigerAutoConfiguration {
         @Lazy(false)
         @Conditional(DatabaseMode.Off.class)
         LockClient lockClient(ClavigerProperties settings, Environment environment, OwnLocks locks) {
+            // Tests may replace only the URL of a database, by local:.
+            if (settings.username() != null && !isLocal(settings)) {
+                throw new SettingException(
+                        "'claviger.username' is only for the URL of a database.",
+                        "Remove it, or correct 'claviger.url'.");
+            }
             try {
                 return open(settings, program(environment)).withListener(locks);
             } catch (IllegalArgumentException wrong) {
@@ -107,6 +113,10 @@ class ClavigerAutoConfiguration {
                     ? "'claviger.url' cannot be used. Only the URL of a database can contain a password, and it begins"
                             + " with postgresql:// or jdbc:postgresql://"
                     : "'claviger.url=" + url + "' cannot be used: " + wrong.getMessage();
+        }
+
+        private static boolean isLocal(ClavigerProperties settings) {
+            return StrayCharacters.remove(settings.url()).startsWith("local:");
         }
 
         private static String program(Environment environment) {
@@ -125,7 +135,7 @@ class ClavigerAutoConfiguration {
                 }
                 return config.build().connect();
             }
-            if (password != null) {
+            if (password != null && settings.username() == null) {
                 throw new IllegalArgumentException("only the address of a server has a password");
             }
             return LockClient.connect(settings.url());
@@ -194,6 +204,12 @@ class ClavigerAutoConfiguration {
         @ConditionalOnMissingBean(LockProvider.class)
         ClavigerLockProvider clavigerLockProvider(LockClient client) {
             return new ClavigerLockProvider(client);
+        }
+
+        @Bean
+        @Lazy(false)
+        OtherLockProviders clavigerOtherLockProviders(ConfigurableListableBeanFactory beans) {
+            return new OtherLockProviders(beans);
         }
     }
 

@@ -10,6 +10,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param url the address of the locks, such as claviger://lock1?ca=ca.pem, jdbc:postgresql://db/shop,
  *     dynamodb:TABLE, or local: for tests. With claviger-postgresql, the default is the application's DataSource
+ * @param username the role that logs in to the database in the URL
  * @param password the password of the server, or of the database in the URL
  * @param fence whether the databases of the application refuse the transactions of earlier lock holders. This needs
  *     claviger-fence
@@ -17,12 +18,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties(prefix = "claviger", ignoreUnknownFields = false)
 record ClavigerProperties(
         @DefaultValue(ClavigerProperties.DEFAULT_URL) String url,
+        @Nullable String username,
         @Nullable String password,
         @DefaultValue("false") Boolean fence) {
     static final String DEFAULT_URL = "claviger://localhost";
 
     ClavigerProperties {
         url = StrayCharacters.remove(url).isEmpty() ? DEFAULT_URL : url;
+        username = username == null || StrayCharacters.remove(username).isEmpty()
+                ? null
+                : StrayCharacters.remove(username);
         password = password == null || password.lines().allMatch(String::isEmpty) ? null : password;
     }
 }

@@ -3,6 +3,7 @@ package io.claviger.spring;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Passwords;
 import io.claviger.postgresql.PostgresConfig;
 import io.claviger.spi.AddressOptions;
@@ -10,7 +11,6 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 
 /** Opens a client whose locks are in PostgreSQL. Used only if claviger-postgresql is on the class path. */
@@ -28,11 +28,16 @@ final class DatabaseClient {
      * @throws SettingException if a setting is not allowed, or if the database refuses the client
      */
     static LockClient open(
-            String url, @Nullable String password, String program, ConfigurableListableBeanFactory beans) {
+            String url, ClavigerProperties settings, String program, ConfigurableListableBeanFactory beans) {
+        String username = settings.username();
+        String password = settings.password();
         try {
             PostgresConfig.Builder config = url.startsWith(DatabaseMode.DATA_SOURCE)
                     ? ofDataSource(url.substring(DatabaseMode.DATA_SOURCE.length()), beans)
                     : PostgresConfig.of(url).toBuilder();
+            if (username != null) {
+                config.user(username);
+            }
             if (password != null) {
                 config.password(Passwords.parse(password));
             }
@@ -40,12 +45,27 @@ final class DatabaseClient {
         } catch (IllegalArgumentException wrong) {
             throw new SettingException(
                     "The settings of the locks cannot be used: " + wrong.getMessage(),
-                    "Correct 'claviger.url' or 'claviger.password'.");
+                    "Correct 'claviger.url', 'claviger.username' or 'claviger.password'.");
         } catch (RejectedException refused) {
-            throw new SettingException(
-                    "The locks cannot be kept in the database: " + refused.getMessage(),
-                    "Prepare the database, for example with a migration, or set 'claviger.url' to another address.");
+            throw refusal(refused, url);
         }
+    }
+
+    /** The remedies of common mistakes are in the problem, because a failed test shows only that. */
+    private static SettingException refusal(RejectedException refused, String url) {
+        String remedy = switch (ConnectFailure.of(refused)) {
+            case NOT_POSTGRESQL ->
+                ". In tests, set claviger.url=local: and keep Claviger's migration for PostgreSQL only, as with"
+                        + " spring.flyway.locations=classpath:db/migration,classpath:db/{vendor}";
+            case PASSWORD, RIGHTS ->
+                url.startsWith(DatabaseMode.DATA_SOURCE)
+                        ? ""
+                        : ". The login comes from the URL, or from 'claviger.username' and 'claviger.password'";
+            default -> "";
+        };
+        return new SettingException(
+                "The locks cannot be kept in the database: " + refused.getMessage() + remedy,
+                "Prepare the database, for example with a migration, or set 'claviger.url' to another address.");
     }
 
     /** Reads {@code BEAN?OPTION=VALUE}, in which both parts are optional. */
@@ -71,7 +91,7 @@ final class DatabaseClient {
         try {
             return config.build().connect();
         } catch (UnavailableException outage) {
-            LOG.warn("Calls that need a lock fail until the database is available: " + outage.getMessage());
+            LOG.warn("Calls that need a lock wait or fail until the database is available: " + outage.getMessage());
             return config.lazy(true).build().connect();
         }
     }

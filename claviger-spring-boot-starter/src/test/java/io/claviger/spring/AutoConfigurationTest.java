@@ -14,18 +14,22 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -83,10 +87,15 @@ class AutoConfigurationTest {
     }
 
     @Test
-    void shedLockGetsAProvider() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void shedLockGetsAProvider_andAnotherOneCausesAWarning(CapturedOutput log) {
         runner.withPropertyValues("claviger.url=local:")
                 .run(context ->
                         assertThat(context).getBean(LockProvider.class).isInstanceOf(ClavigerLockProvider.class));
+        assertThat(log.getAll()).doesNotContain("The LockProvider");
+        runner.withPropertyValues("claviger.url=local:")
+                .withBean("jdbc", LockProvider.class, () -> job -> Optional.empty())
+                .run(context -> assertThat(log.getAll()).contains("The LockProvider 'jdbc'", "alongWith"));
     }
 
     @Test
@@ -229,7 +238,8 @@ class AutoConfigurationTest {
                         .satisfies(report -> {
                             assertThat(report.getDescription()).startsWith("Claviger has no property 'claviger.ulr' (");
                             assertThat(report.getAction())
-                                    .startsWith("Use claviger.url, claviger.password, claviger.fence.");
+                                    .startsWith(
+                                            "Use claviger.url, claviger.username, claviger.password, claviger.fence.");
                         }));
         assertRefused(
                 "claviger.url=claviger://", "'claviger.url=claviger://' cannot be used: 'claviger://' names no host");

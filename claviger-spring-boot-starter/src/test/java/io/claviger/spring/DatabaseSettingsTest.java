@@ -3,6 +3,7 @@ package io.claviger.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
+import io.claviger.testkit.FreePorts;
 import java.util.Map;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -15,6 +16,7 @@ import org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.NestedExceptionUtils;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -87,6 +89,26 @@ class DatabaseSettingsTest {
         IsolationLevelDataSourceRouter router = new IsolationLevelDataSourceRouter();
         router.setTargetDataSources(Map.of());
         assertRefused(runner.withBean(DataSource.class, () -> router), "routes to several databases");
+        assertRefused(
+                runner.withBean(
+                        DataSource.class, () -> new DelegatingDataSource(new LazyConnectionDataSourceProxy(router))),
+                "routes to several databases");
+    }
+
+    @Test
+    void aTestOnH2IsToldTheRemedy() {
+        assertRefused(withPool, "set claviger.url=local:");
+        withPool.withPropertyValues("claviger.url=local:", "claviger.username=app", "claviger.password=s3cret")
+                .run(context -> assertThat(context).hasSingleBean(LockClient.class));
+    }
+
+    @Test
+    void aUsernameNeedsTheUrlOfADatabase() {
+        assertRefused(withPool.withPropertyValues("claviger.username=app"), "has its own user");
+        assertRefused(
+                runner.withPropertyValues(
+                        "claviger.url=claviger://127.0.0.1:" + FreePorts.next(), "claviger.username=app"),
+                "only for the URL of a database");
     }
 
     @Test

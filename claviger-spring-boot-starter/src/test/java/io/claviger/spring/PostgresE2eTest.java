@@ -261,4 +261,51 @@ class PostgresE2eTest {
         }
         assertThat(log.getAll()).contains("until the database is available").doesNotContain("s3cret");
     }
+
+    @Test
+    void theUsernameCompletesTheUrlOfTheDataSource() {
+        ApplicationContextRunner shop = on(newDatabase().replace("?user=test", ""))
+                .withPropertyValues("spring.datasource.username=test", "claviger.url=${spring.datasource.url}");
+        assertRefused(shop.withPropertyValues("claviger.username=stranger"), "'claviger.username'");
+        shop.withPropertyValues("claviger.username=${spring.datasource.username}")
+                .run(context -> {
+                    context.getBean(Orders.class).charge(1);
+                    assertThat(charges(context)).containsExactly(1);
+                });
+    }
+
+    @Test
+    void P7_aWaitingMethodRunsAfterThePause() {
+        String url = newDatabase();
+        on(url).withPropertyValues("claviger.url=datasource:?connect-timeout=2s")
+                .run(context -> {
+                    JdbcClient database = context.getBean(JdbcClient.class);
+                    try (LockClient other = LockClient.connect(url)) {
+                        other.lock("order").acquire();
+                        CompletableFuture<Void> charged = CompletableFuture.runAsync(
+                                () -> context.getBean(Orders.class).charge(1));
+                        while (database.sql("SELECT name FROM claviger.locks")
+                                        .query()
+                                        .listOfRows()
+                                        .size()
+                                < 2) {
+                            Thread.sleep(10);
+                        }
+                        database.sql(
+                                        "UPDATE claviger.setting SET pause = '1 h'; DO 'BEGIN PERFORM claviger.restored(); END'")
+                                .update();
+                        while (health(context).getStatus().equals(Status.UP)) {
+                            Thread.sleep(10);
+                        }
+                        // This check takes a further connect timeout.
+                        assertThat(health(context).toString()).contains("the locks pause");
+                        assertThat(charged).isNotDone();
+
+                        database.sql("UPDATE claviger.setting SET paused_until = NULL")
+                                .update();
+                        charged.join();
+                        assertThat(charges(context)).containsExactly(1);
+                    }
+                });
+    }
 }
