@@ -1,4 +1,4 @@
-"""Runs the code blocks of docs/languages.md and docs/python.md."""
+"""Runs examples/http, and the code blocks of docs/languages.md and docs/python.md."""
 
 import contextlib
 import re
@@ -9,7 +9,7 @@ import sys
 import pytest
 from servers import LIMIT, PACKAGE, ROOT, environment, until
 
-FILES = {"python": "example.py", "sh": "example.sh", "js": "lock.mjs", "go": "main.go"}
+FILES = {"python": "example.py", "sh": "example.sh", "js": "lock.mjs", "go": "lock.go"}
 TOOLS = {"python": [sys.executable], "sh": ["sh", "curl", "jq", "timeout"], "js": ["node"], "go": ["go"]}
 JOB = '#!/bin/sh\necho "step 0 with token $CLAVIGER_TOKEN"\nread -r status\nexit "$status"\n'
 
@@ -26,12 +26,15 @@ def example(request, server, tmp_path_factory):
     for tool in TOOLS[language]:
         if not shutil.which(tool):
             pytest.skip(f"there is no {tool}")
-    (folder / FILES[language]).write_text(blocks(language)[0])
+    if language in ("js", "go"):
+        shutil.copy(ROOT / "examples/http" / FILES[language], folder)
+    else:
+        (folder / FILES[language]).write_text(blocks(language)[0])
     (folder / "job.sh").write_text(JOB)
     (folder / "job.sh").chmod(0o755)
     command = [TOOLS[language][0], FILES[language]]
     if language == "go":
-        subprocess.run(["go", "build", "-o", "example", "main.go"], cwd=folder, check=True, timeout=5 * LIMIT)
+        subprocess.run(["go", "build", "-o", "example", "lock.go"], cwd=folder, check=True, timeout=5 * LIMIT)
         command = ["./example"]
 
     @contextlib.contextmanager

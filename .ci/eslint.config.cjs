@@ -1,0 +1,6 @@
+const ofNode = ['AbortController', 'AbortSignal', 'clearTimeout', 'console', 'fetch', 'process', 'setTimeout'];
+
+module.exports = [
+  require('@eslint/js').configs.recommended,
+  { languageOptions: { globals: Object.fromEntries(ofNode.map(name => [name, 'readonly'])) } },
+];

@@ -1,0 +1,102 @@
+// Holds a lock through the HTTP API. See docs/languages.md.
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"log"
+	"net/http"
+	"os"
+	"os/signal"
+	"time"
+)
+
+type answer struct {
+	State, Message string
+	Token          int64
+	ValidSeconds   float64 `json:"valid_seconds"`
+	status         int
+	validUntil     time.Time
+}
+
+var client = http.Client{
+	Timeout:       10 * time.Second,
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
+
+func call(ctx context.Context, method, url string, body []byte) (a answer) {
+	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return answer{status: 400, Message: "invalid URL"}
+	}
+	request.Header.Set("Content-Type", "application/json")
+	sent := time.Now()
+	response, err := client.Do(request)
+	if err != nil { // The error contains the secret id.
+		return answer{status: 503, Message: "no answer"}
+	}
+	defer response.Body.Close()
+	json.NewDecoder(response.Body).Decode(&a)
+	if a.status = response.StatusCode; a.status == 200 && a.State != "held" {
+		return answer{status: 503, Message: "incomplete answer"}
+	}
+	a.validUntil = sent.Add(time.Duration((a.ValidSeconds - 2) * float64(time.Second)))
+	return a
+}
+
+func pause(ctx context.Context, length time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(length):
+	}
+	return ctx.Err() == nil
+}
+
+func withLock(ctx context.Context, name string, work func(context.Context, int64) error) error {
+	url := os.Getenv("LOCKS") + "/api/v1/requests/" + rand.Text()
+	defer call(context.Background(), "DELETE", url, nil)
+
+	body, _ := json.Marshal(map[string]any{"name": name, "ttl_seconds": 30, "wait_seconds": 5})
+	grant := call(ctx, "PUT", url, body)
+	for ; grant.status != 200; grant = call(ctx, "PUT", url, body) {
+		if grant.status != 429 && grant.status != 503 || grant.State == "" && !pause(ctx, time.Second) {
+			return fmt.Errorf("no lock: %d %s", grant.status, grant.Message)
+		}
+	}
+
+	held, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	lose := func() { stop(fmt.Errorf("lost the lock %s", name)) }
+	expiry := time.AfterFunc(time.Until(grant.validUntil), lose)
+	go func() {
+		for pause(held, time.Second) {
+			if a := call(held, "POST", url+"/renew", nil); a.status == 410 {
+				lose()
+			} else if a.status == 200 && expiry.Stop() {
+				expiry.Reset(time.Until(a.validUntil))
+			}
+		}
+	}()
+	err := work(held, grant.Token)
+	return cmp.Or(context.Cause(held), err)
+}
+
+func main() {
+	ctx, _ := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, cancel := context.WithTimeout(ctx, time.Hour)
+	defer cancel()
+	err := withLock(ctx, "deploy", func(ctx context.Context, token int64) error {
+		for step := 0; step < 30 && ctx.Err() == nil; step++ {
+			fmt.Println("step", step, "with token", token)
+			pause(ctx, 100*time.Millisecond)
+		}
+		return nil
+	})
+	if err != nil {
+		log.Fatal(err)
+	}
+}
