@@ -1,5 +1,6 @@
 """A faulty network, a restart, and a failover."""
 
+import asyncio
 import contextlib
 import threading
 import time
@@ -70,6 +71,29 @@ def test_K4_an_error_says_whether_the_write_perhaps_happened(client, proxy, name
         with pytest.raises(claviger.UnavailableError, match="perhaps") as failed:
             faulty.records.put(name, "b")
         assert failed.value.maybe_applied and until(lambda: client.records.get(name)).text == "b"
+
+
+@pytest.mark.parametrize(("fault", "cause"), [(["refuse"], "connection refused"), (["hold", "TO_SERVER"], "no answer")])
+def test_a_single_try_does_not_wait_for_a_server_that_has_gone(proxy, name, threads, fault, cause):
+    with claviger.connect(proxy.url, connect_timeout=3600, reconnect_timeout=3600) as client:
+        lock = client.lock(name)
+        lock.acquire().release()
+        proxy(*fault)
+        if fault == ["refuse"]:
+            proxy("cut")
+        tries = [
+            lock.try_acquire,
+            lock.locked,
+            lock.skip_if_taken(pytest.fail),
+            lambda: asyncio.run(lock.try_acquire_async()),
+            client.lock(name, timeout=0).acquire,
+            client.pool(name, ["a"]).try_acquire,
+            lambda: client.once(name, "v1", timeout=0).run(pytest.fail),
+        ]
+        for tried in [threads.submit(each) for each in tries]:
+            with pytest.raises(claviger.UnavailableError, match=cause):
+                tried.result(LIMIT)
+        proxy("heal")
 
 
 def _survives(client, name, threads, server, fault, native_url):

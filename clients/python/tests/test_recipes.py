@@ -10,6 +10,7 @@ import subprocess
 import sys
 
 import pytest
+from claviger.testing import MemoryServer
 from servers import LIMIT, PACKAGE, environment, recipe, reserved_port, until
 
 pytestmark = pytest.mark.recipe
@@ -117,6 +118,20 @@ def test_celery_skips_a_running_task_and_reports_once_for_two_beats(run, client,
     until(lambda: len(re.findall(r"tasks.report\S* succeeded", log())) >= 4)
     assert notes().count("report") == len(client.records.list(".claviger/once/report/")) >= 1
     assert "Traceback" not in log()
+
+
+def test_a_lock_above_a_task_of_celery_is_refused():
+    import celery
+
+    lock, app = MemoryServer().connect().lock("refresh"), celery.Celery(broker="memory://")
+    for decorator in lock, lock.skip_if_taken:
+        for task in app.task, app.task(bind=True), celery.shared_task:
+            with pytest.raises(TypeError, match="without the lock. Write the lock below @app.task"):
+
+                @decorator
+                @task
+                def refresh(*_):
+                    pass
 
 
 def test_fastapi_pays_in_turn_and_answers_409_for_a_busy_lock(run, client, listener, threads, tmp_path):

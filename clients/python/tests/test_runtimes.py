@@ -1,5 +1,6 @@
 """gevent, eventlet, signals, frozen clocks, pickling and the end of the interpreter."""
 
+import copy
 import pickle
 import time
 
@@ -126,10 +127,10 @@ elif {registered == "before the import"}:
 
 
 @pytest.mark.parametrize("freeze", [freezegun.freeze_time, time_machine.travel])
-def test_a_lock_is_kept_while_a_test_moves_the_clocks(client, name, freeze):
-    with client.lock(name) as before, freeze("2020-01-01"), client.lock(name + "/inside") as inside:
+def test_a_lock_is_renewed_while_a_test_moves_the_clocks(client, name, freeze):
+    with client.lock(name, ttl=4) as before, freeze("2020-01-01"), client.lock(name + "/inside", ttl=4) as inside:
         with freeze("2040-01-01"):
-            time.sleep(0.1)
+            time.sleep(4.2)
             assert before.valid and inside.valid
             with pytest.raises(claviger.LockBusyError):
                 client.lock(name, timeout=0.05).acquire()
@@ -143,6 +144,13 @@ def test_a_lock_is_pickled_without_its_leases_and_never_with_tls(client, name):
     for each in secret.lock(name), secret.pool(name, ["a"]), secret.records:
         with pytest.raises(TypeError, match="uses TLS"):
             pickle.dumps(each)
+
+
+@pytest.mark.parametrize("duplicate", [pickle.dumps, copy.copy, copy.deepcopy])
+def test_a_lease_is_not_duplicated_and_says_what_to_pass_instead(client, name, duplicate):
+    for each in client.lock(name), client.pool(name, ["a"]):
+        with each as lease, pytest.raises(TypeError, match=r"its process.*Pass \(lease.name, lease.token\)"):
+            duplicate(lease)
 
 
 def test_advance_ends_waits_and_periods_but_no_lease(name, threads):

@@ -184,20 +184,19 @@ def test_a_collected_generator_cleans_up_under_its_lock(client, server, name):
     assert seen == [True]
 
 
-@pytest.mark.parametrize(
-    "forget",
-    [
-        lambda lock: lock.acquire(),
-        lambda lock: lock.try_acquire(),
-        lambda lock: contextlib.ExitStack().enter_context(lock),
-    ],
-    ids=["acquire", "try", "stack"],
-)
-def test_a_forgotten_lease_gets_a_warning_and_stays_held(client, server, name, caplog, forget):
-    forget(client.lock(name, on_lost=print))
+def test_a_forgotten_lease_gets_a_warning_and_stays_renewed(client, server, name, caplog):
+    ways = {
+        name + "/acquire": lambda lock: lock.acquire(),
+        name + "/try": lambda lock: lock.try_acquire(),
+        name + "/stack": lambda lock: contextlib.ExitStack().enter_context(lock),
+    }
+    lost = []
+    for each, forget in ways.items():
+        forget(client.lock(each, ttl=4, on_lost=lost.append))
     gc.collect()
-    until(lambda: f"{name!r} was not released" in caplog.text)
-    assert not server.is_free(name)
+    until(lambda: all(f"{each!r} was not released" in caplog.text for each in ways))
+    server.advance(4.5)
+    assert not lost and not any(map(server.is_free, ways))
 
 
 def test_a_lease_is_not_forgotten_while_its_thread_can_release_it(client, name, caplog):

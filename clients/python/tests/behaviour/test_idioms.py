@@ -134,6 +134,25 @@ def test_I1_each_holder_of_a_pool_has_its_own_item(client, server, name, threads
     assert server.is_free(name) and server.is_free(first.name)
 
 
+def test_I1_each_coroutine_of_a_pool_has_its_own_item(client, server, name):
+    pool, inside = client.pool(name, ["a", "b"]), set()
+
+    async def work():
+        async with pool as lease:
+            assert lease.item not in inside
+            inside.add(lease.item)
+            await asyncio.sleep(0.005)
+            inside.remove(lease.item)
+
+    async def main():
+        await asyncio.gather(*(work() for _ in range(16)))
+        async with pool as first, await pool.acquire_async() as second:
+            assert (first.item, second.item, await pool.try_acquire_async()) == ("a", "b", None)
+
+    asyncio.run(main())
+    assert server.is_free(name)
+
+
 def test_I4_a_pool_changes_its_items_only_while_it_is_idle(client, name):
     with client.pool(name, ["a", "b"]):
         with client.pool(name, ["b", "a"]) as lease:

@@ -49,6 +49,33 @@ def moments(server):
     return ((moment, ("call",)) for moment in itertools.count())
 
 
+@pytest.fixture(params=["lock", "pool"])
+def describe(request, name):
+    """Describes a lock, or a pool of one item. Whatever is left of either blocks the next caller."""
+    if request.param == "pool":
+        return lambda client: client.pool(name, ["a"], ttl=3600, timeout=LIMIT)
+    return lambda client: client.lock(name, ttl=3600, timeout=LIMIT)
+
+
+async def cancelled(steps, moment, late=False):
+    """Cancels the nth await of a coroutine, and every later one. Returns whether it got that far.
+
+    With `late`, the awaited result has arrived before the cancellation.
+    """
+    with contextlib.suppress(asyncio.CancelledError):
+        try:
+            for _ in range(moment):
+                await asyncio.wait([steps.send(None)])
+            awaited = steps.send(None)
+            if late:
+                await asyncio.wait([awaited])
+            while True:
+                steps.throw(asyncio.CancelledError())
+        except StopIteration:
+            return False
+    return True
+
+
 def block(lock):
     with lock:
         pass
@@ -67,8 +94,8 @@ def coroutine(lock):
 
 
 @pytest.mark.parametrize("use", [block, decorated, coroutine])
-def test_S9_an_interrupt_at_any_moment_of_a_block_leaves_nothing(client, server, name, use):
-    lock, kept = client.lock(name, ttl=3600, timeout=LIMIT), []
+def test_S9_an_interrupt_at_any_moment_of_a_block_leaves_nothing(client, server, describe, use):
+    lock, kept = describe(client), []
     for moment, steps in moments(server):
         kept.append(interrupted(lambda: use(lock), moment, steps))
         block(lock)
@@ -77,9 +104,9 @@ def test_S9_an_interrupt_at_any_moment_of_a_block_leaves_nothing(client, server,
     assert moment > 20
 
 
-def test_S9_an_interrupt_at_any_line_of_acquire_leaves_nothing(name):
+def test_S9_an_interrupt_at_any_line_of_acquire_leaves_nothing(name, describe):
     with MemoryServer() as server:
-        lock = server.connect().lock(name, timeout=LIMIT)
+        lock = describe(server.connect())
         for moment in itertools.count():
             if not interrupted(lock.acquire, moment, ("call", "line")):
                 break
@@ -99,35 +126,74 @@ def test_O1_an_interrupt_at_any_moment_of_a_job_never_repeats_a_success(client, 
 
 
 def test_O1_repeated_cancellation_at_any_await_never_repeats_a_success(client, server, name):
-    async def cancelled(job, runs, moment):
-        """Cancels the nth await of a job, and every later one."""
-
-        async def task(attempt):
-            runs.append(attempt)
-
-        steps = job.run_async(task)
-        with contextlib.suppress(asyncio.CancelledError):
-            try:
-                for _ in range(moment):
-                    await asyncio.wait([steps.send(None)])
-                steps.send(None)
-                while True:
-                    steps.throw(asyncio.CancelledError())
-            except StopIteration:
-                return False
-        return True
+    async def task(attempt):
+        runs.append(attempt)
 
     for moment in range(6):
         for round in range(3):
             job, runs = client.once(name, f"v{moment}.{round}", ttl=3600, timeout=LIMIT), []
-            was_cancelled = asyncio.run(cancelled(job, runs, moment))
+            was_cancelled = asyncio.run(cancelled(job.run_async(task), moment, late=round == 2))
             job.run(runs.append)
             assert [attempt.number for attempt in runs] == [1]
     assert not was_cancelled
 
 
+async def async_block(lock):
+    async with lock:
+        await asyncio.sleep(0.001)
+
+
+async def release_of_the_lease(lock):
+    lease = await lock.acquire_async()
+    await lease.release_async()
+
+
+async def release_of_the_lock(lock):
+    await lock.acquire_async()
+    await lock.release_async()
+
+
+@pytest.mark.parametrize("use", [async_block, release_of_the_lease, release_of_the_lock])
+def test_S9_repeated_cancellation_at_any_await_leaves_nothing(client, describe, use):
+    lock, cancellations = describe(client), []
+    for moment, late, _ in itertools.product(range(6), (False, True), range(2)):
+        cancellations.append(asyncio.run(cancelled(use(lock), moment, late)))
+        block(lock)
+    assert any(cancellations) and not cancellations[-1]
+
+
+@pytest.mark.parametrize("use", [async_block, release_of_the_lease])
+def test_S9_repeated_cancellation_takes_a_waiter_out_of_the_queue(client, server, name, describe, use):
+    async def main():
+        waiter = asyncio.ensure_future(use(lock))
+        await asyncio.to_thread(until, lambda: server.waiters(name))
+        while waiter.cancel():
+            await asyncio.sleep(0)
+        assert waiter.cancelled()
+
+    lock = describe(client)
+    with lock:
+        asyncio.run(main())
+        until(lambda: not server.waiters(name))
+    block(lock)
+
+
+def test_S9_a_cancelled_search_for_an_item_returns_its_permit(client, server, name):
+    async def main():
+        searching = asyncio.ensure_future(async_block(pool))
+        await asyncio.to_thread(until, lambda: not server.is_free(name))
+        while searching.cancel():
+            await asyncio.sleep(0)
+
+    pool = client.pool(name, ["a"], ttl=3600, timeout=2 * LIMIT)
+    with client.lock(name + "/.item/a"):
+        asyncio.run(main())
+        until(lambda: server.is_free(name))
+    block(pool)
+
+
 @pytest.mark.parametrize("backend", ["asyncio", "trio"])
-def test_O1_a_cancel_scope_neither_repeats_a_success_nor_leaves_a_lock(client, server, name, backend):
+def test_O1_a_cancel_scope_neither_repeats_a_success_nor_leaves_a_lock(client, server, name, describe, backend):
     async def main():
         for number in range(10):
             job = client.once(name, f"v{number}", ttl=3600, timeout=LIMIT)
@@ -138,11 +204,11 @@ def test_O1_a_cancel_scope_neither_repeats_a_success_nor_leaves_a_lock(client, s
 
                 await job.run_async(task)
             assert not await job.run_async(pytest.fail)
-        async with client.lock(name, ttl=3600):
+        async with describe(client):
             with anyio.move_on_after(0.05):
-                await client.lock(name, ttl=3600).acquire_async()
+                await describe(client).acquire_async()
         with anyio.CancelScope() as scope:
-            async with client.lock(name, ttl=3600, timeout=LIMIT):
+            async with describe(client):
                 scope.cancel()
 
     anyio.run(main, backend=backend)
