@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.LockClient;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ConnectionHelp;
-import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.options.OptionSources;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,8 +20,9 @@ final class CommandsPage {
     private static final String INTRODUCTION = """
             # Commands
 
-            These are the pages of `claviger COMMAND --help-all`. Each option is also a variable: `--no-wait` is
-            `CLAVIGER_NO_WAIT=true`. [Configuration](configuration.md) has the order of the sources and the forms of values.
+            These are the pages of `claviger COMMAND --help-all`. An option is also a variable, unless its command lists it as an
+            exception: `--no-wait` is `CLAVIGER_NO_WAIT=true`. [Configuration](configuration.md) has the order of the sources and the
+            forms of values.
             """;
 
     private CommandsPage() {}
@@ -43,14 +45,18 @@ final class CommandsPage {
             page.append("\n%s %s\n".formatted("#".repeat(words.size() + 1), String.join(" ", words)));
         }
         String help = help(words);
-        String own = command.name().equals(ConnectionHelp.NAME) ? help : help.replaceAll("\nConnection\n(  .*\n)+", "");
+        // The commands for tables have other options under the same heading.
+        boolean hasSharedOptions = !command.name().equals(ConnectionHelp.NAME)
+                && command.options().stream()
+                        .anyMatch(option -> option.userObject() instanceof Field field
+                                && field.getDeclaringClass() == ConnectionOptions.class);
+        String own = hasSharedOptions ? help.replaceAll("\nConnection\n(  .*\n)+", "") : help;
         page.append("\n```text\n").append(own).append("```\n");
         if (!own.equals(help)) {
             page.append("\nIt also takes the [connection options](#connection).\n");
         }
         List<String> withoutVariable = command.options().stream()
-                .filter(option ->
-                        option.userObject() instanceof Field field && field.isAnnotationPresent(CommandLineOnly.class))
+                .filter(option -> !option.hidden() && OptionSources.isCommandLineOnly(option))
                 .map(option -> "`" + option.longestName() + "`")
                 .toList();
         if (!withoutVariable.isEmpty()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Compares the generated pages of {@code docs/reference} with their sources. {@code deploy/reference} rewrites them. */
@@ -13,12 +14,26 @@ class GeneratedPagesTest {
 
     @Test
     void theCommandsAreThoseOfTheHelp() throws Exception {
-        compare("commands.md", CommandsPage.text());
+        String page = CommandsPage.text();
+        compare("commands.md", page);
+        assertThat(section(page, "table delete"))
+                .contains("--region", "--endpoint-url")
+                .containsPattern("Without a variable: .*`--yes`");
+        assertThat(section(page, "ls")).contains("(#connection)").doesNotContain("--tls-ca");
     }
 
     @Test
     void theRoutesAreThoseOfTheOpenApiFiles() throws IOException {
-        compare("routes.md", new RoutesPage().text());
+        String page = new RoutesPage().text();
+        compare("routes.md", page);
+        assertThat(page).contains("| `valid_seconds` |", "| `holders[].token` |", "`invalid_id`", "`Claviger-TTL`");
+        assertThat(section(page, "`GET /api/v1/requests/{id}`"))
+                .contains("`queued`")
+                .doesNotContain("`limit_reached`");
+    }
+
+    private static String section(String page, String heading) {
+        return page.split(Pattern.quote("# " + heading + "\n"), -1)[1].split("\n#", -1)[0];
     }
 
     private static void compare(String name, String text) throws IOException {

@@ -8,11 +8,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Builds {@code docs/reference/routes.md} from the server's three OpenAPI files. */
 final class RoutesPage {
@@ -22,6 +26,9 @@ final class RoutesPage {
     private final JsonObject admin = read("admin-openapi.json");
     private final JsonObject ldlm = read("openapi.json");
     private final StringBuilder page = new StringBuilder();
+
+    /** The named schemas of the current API's answers. */
+    private final Map<String, JsonObject> bodies = new TreeMap<>();
 
     RoutesPage() throws IOException {}
 
@@ -33,8 +40,9 @@ final class RoutesPage {
         page.append("""
                 # HTTP routes
 
-                The HTTP port, by default 3145, serves three APIs. Its `/openapi.json` also has the schemas of all answers.
-                [The guide](../http.md) has the rules for a client.
+                The HTTP port, by default 3145, serves three APIs, which its `/openapi.json` describes for programs.
+                [The guide](../http.md) has the rules for a client. [The list of error codes](http-details.md#errors) includes those
+                that belong to no route.
                 """);
         addApi("Locks and records", requests.getAsJsonObject("paths"));
         addApi("Administration", admin);
@@ -44,8 +52,7 @@ final class RoutesPage {
 
     private void addApi(String heading, JsonObject paths) {
         page.append("\n## " + heading + "\n");
-        // Most routes of an API share their errors. Such a status is described once, below them.
-        Map<String, String> shared = new TreeMap<>();
+        Map<String, String> shared = sharedRows(paths);
         for (String path : paths.keySet()) {
             JsonObject methods = paths.getAsJsonObject(path);
             for (String method : methods.keySet()) {
@@ -57,8 +64,33 @@ final class RoutesPage {
         }
         if (!shared.isEmpty()) {
             page.append("\n### " + heading + ": common statuses\n");
-            addTable("status | meaning", List.copyOf(shared.values()));
+            addTable("status | body | meaning", List.copyOf(shared.values()));
         }
+        bodies.forEach((name, schema) -> {
+            page.append("\n### The body " + name + "\n");
+            addTable("field | type | meaning", fields("", schema));
+        });
+        bodies.clear();
+    }
+
+    /** Returns the rows of the errors that routes share, by status. A status with two meanings stays with its routes. */
+    private Map<String, String> sharedRows(JsonObject paths) {
+        Map<String, String> rows = new TreeMap<>();
+        Set<String> ambiguous = new HashSet<>();
+        paths.asMap().values().stream()
+                .flatMap(methods -> methods.getAsJsonObject().asMap().values().stream())
+                .filter(JsonElement::isJsonObject)
+                .flatMap(operation -> child(operation.getAsJsonObject(), "responses").entrySet().stream())
+                .filter(response -> !response.getKey().startsWith("2")
+                        && response.getValue().getAsJsonObject().has("$ref"))
+                .forEach(response -> {
+                    String row = statusRow(response.getKey(), resolve(response.getValue()));
+                    if (!rows.computeIfAbsent(response.getKey(), status -> row).equals(row)) {
+                        ambiguous.add(response.getKey());
+                    }
+                });
+        rows.keySet().removeAll(ambiguous);
+        return rows;
     }
 
     private void addRoute(JsonObject path, JsonObject operation, Map<String, String> shared) {
@@ -82,27 +114,94 @@ final class RoutesPage {
         List<String> common = new ArrayList<>();
         JsonObject responses = child(operation, "responses");
         for (String status : responses.keySet()) {
-            String row = status + " | " + text(child(responses, status), "description");
-            if (responses.getAsJsonObject(status).has("$ref") && !status.startsWith("2")) {
+            String row = statusRow(status, child(responses, status));
+            if (row.equals(shared.get(status))) {
                 common.add(status);
-                shared.put(row, row);
             } else {
                 own.add(row);
             }
         }
         if (!common.isEmpty()) {
-            own.add(String.join(", ", common) + " | See the common statuses below.");
+            own.add(String.join(", ", common) + " | | See the common statuses below.");
         }
-        addTable("status | meaning", own);
+        addTable("status | body | meaning", own);
+        for (String status : responses.keySet()) {
+            JsonObject schema = bodyOf(child(responses, status));
+            if (parts(schema).noneMatch(part -> part.has("$ref"))) {
+                addTable("field of " + status + " | type | meaning", fields("", schema));
+            }
+        }
+    }
+
+    private String statusRow(String status, JsonObject response) {
+        List<String> links = new ArrayList<>();
+        Set<String> codes = new LinkedHashSet<>();
+        for (JsonObject part : parts(bodyOf(response)).toList()) {
+            if (part.has("$ref")) {
+                String name = text(part, "$ref").replaceAll(".*/", "");
+                String link = "[" + name + "](#the-body-" + name.toLowerCase(Locale.ROOT) + ")";
+                links.add(link);
+                if (page.indexOf("### The body " + name + "\n") < 0) {
+                    bodies.put(name, resolve(part));
+                }
+            }
+            codes.addAll(choices(child(resolve(part), "properties", "code")));
+        }
+        String description = text(response, "description");
+        StringBuilder meaning = new StringBuilder(description);
+        if (!codes.stream().allMatch(description::contains)) {
+            meaning.append(" `code`: " + String.join(", ", codes) + ".");
+        }
+        for (String header : child(response, "headers").keySet()) {
+            String described = text(child(response, "headers", header), "description");
+            meaning.append(" Header `" + header + (described.isEmpty() ? "`." : "`: " + described));
+        }
+        return String.join(" | ", status, String.join(" or ", links), meaning);
+    }
+
+    private JsonObject bodyOf(JsonObject response) {
+        return Objects.requireNonNullElse(
+                child(response, "content", "application/json").getAsJsonObject("schema"), new JsonObject());
+    }
+
+    /** Returns a schema and those that it combines, without following references. */
+    private static Stream<JsonObject> parts(JsonObject schema) {
+        return Stream.concat(
+                Stream.of(schema),
+                Stream.of("allOf", "oneOf", "anyOf")
+                        .filter(schema::has)
+                        .flatMap(key -> schema.getAsJsonArray(key).asList().stream())
+                        .flatMap(part -> parts(part.getAsJsonObject())));
+    }
+
+    private List<String> fields(String prefix, JsonObject schema) {
+        List<String> rows = new ArrayList<>();
+        for (String name : child(schema, "properties").keySet()) {
+            JsonObject field = child(schema, "properties", name);
+            List<String> types = choices(field).isEmpty() ? words(field, "type").toList() : choices(field);
+            rows.add(String.join(
+                    " | ", "`" + prefix + name + "`", String.join(", ", types), text(field, "description")));
+            rows.addAll(fields(prefix + name + ".", field));
+            rows.addAll(fields(prefix + name + "[].", child(field, "items")));
+        }
+        return rows;
+    }
+
+    private static List<String> choices(JsonObject schema) {
+        return Stream.concat(words(schema, "enum"), words(schema, "const"))
+                .map(word -> "`" + word + "`")
+                .toList();
+    }
+
+    /** Reads a key that has one value, a list, or none. */
+    private static Stream<String> words(JsonObject schema, String key) {
+        Stream<JsonElement> values =
+                schema.get(key) instanceof JsonArray list ? list.asList().stream() : Stream.ofNullable(schema.get(key));
+        return values.filter(value -> !value.isJsonNull()).map(JsonElement::getAsString);
     }
 
     private static String input(String name, String place, JsonObject schema, JsonObject described) {
-        List<String> values = new ArrayList<>();
-        if (schema.has("enum")) {
-            schema.getAsJsonArray("enum").asList().stream()
-                    .filter(value -> !value.isJsonNull())
-                    .forEach(value -> values.add("`" + value.getAsString() + "`"));
-        }
+        List<String> values = new ArrayList<>(choices(schema));
         if (schema.has("minimum") && schema.has("maximum")) {
             values.add(schema.get("minimum") + " to " + schema.get("maximum"));
         }

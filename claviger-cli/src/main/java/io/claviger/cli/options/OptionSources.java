@@ -183,7 +183,8 @@ public final class OptionSources implements IDefaultValueProvider {
                 .or(() -> ofEnvironment(option).map(Value::text));
     }
 
-    static boolean isCommandLineOnly(OptionSpec option) {
+    /** Returns whether an option is never read from a variable or a file. */
+    public static boolean isCommandLineOnly(OptionSpec option) {
         return option.userObject() instanceof Field field
                 && field.getDeclaringClass().isAnnotationPresent(CommandLineOnly.class);
     }
