@@ -2,6 +2,7 @@ package io.claviger.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.server.LdlmConfig;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares the limits, messages and JSON fields in {@code docs/reference} with the code. */
+/** Compares the limits, error codes, messages and JSON fields in {@code docs/reference} with the code. */
 class ReferenceTest {
     private static final Path ROOT = Path.of(System.getProperty("claviger.root"));
 
@@ -76,6 +77,16 @@ class ReferenceTest {
             connections:                     | 1/%d;                 | 1       | server.security.Places#PART_OF_HEAP
             HTTP calls that wait             | %d KiB                | 1024    | server.security.Places#WAITING_BYTES
             HTTP calls that wait             | %,d calls             | 1       | server.security.Places#MAX_WAITING
+            responses that a native          | plus 1/%d             | 1       | engine.MemoryAdmission#PART_OF_FREE
+            unanswered commands              | %d MiB                | 1048576 | server.sequencer.CommandBytes#MAX_PER_CONNECTION
+            HTTP requests in progress        | above %d KiB          | 1024    | server.http.HttpLimits#USUAL_BODY_BYTES
+            HTTP requests in progress        | %d seconds            | 1       | server.http.HttpLimits#ENGINE
+            ids of deleted                   | 1/%d,                 | 1       | server.requests.EndedRequests#PART_OF_HEAP
+            ids of deleted                   | at most %,d           | 1       | server.requests.EndedRequests#MAX_ENTRIES
+            sorted parts                     | %d of each            | 1       | engine.SortedWindows#MAX_WINDOWS
+            sorted parts                     | 1/%d                  | 1       | engine.SortedWindows#WINDOWS_PER_TABLE
+            the holders of one lock          | 1/%d,                 | 1       | server.wire.Questions#HOLDERS_PART_OF_HEAP
+            the holders of one lock          | %d MiB                | 1048576 | server.wire.Questions#MAX_HOLDERS_BYTES
             a page of                        | %d MiB                | 1048576 | server.wire.Questions#ANSWER_BYTES
             copies for searches              | above %d waiting      | 1       | server.admin.SharedCopy#MAX_WAITING
             the copy for a snapshot          | 1/%d of the heap      | 1       | server.durable.HeapReserve#PART_OF_HEAP
@@ -84,14 +95,62 @@ class ReferenceTest {
             addresses with wrong passwords   | %,d                   | 1       | server.security.Throttle#MAX_ADDRESSES
             """)
     void aLimitIsThatOfItsConstant(String row, String format, long unit, String constant) throws Exception {
+        assertLimit(row, format, value(constant) / unit);
+    }
+
+    @Test
+    void aDerivedLimitFollowsFromItsConstants() throws Exception {
+        String vanished = "a text client whose machine";
+        long probing = value("server.net.Transport#KEEP_PROBES") * value("server.net.Transport#KEEP_INTERVAL_SECONDS");
+        assertLimit(vanished, "%d seconds;", value("server.net.Transport#KEEP_IDLE_SECONDS") + probing);
+        Duration pinging = LdlmConfig.DEFAULT.keepAliveEvery().plus(LdlmConfig.DEFAULT.keepAliveWithin());
+        assertLimit(vanished, "%d seconds with gRPC", pinging.toSeconds());
+
+        double ofRoom = 1.0 / value("engine.MemoryAdmission#PART_OF_REPLIES")
+                + 1.0 / value("engine.MemoryAdmission#PART_OF_RESERVE");
+        assertLimit(
+                "responses that a native",
+                "1/%d,",
+                Math.round(value("server.sequencer.VolatileSequencer#HEAPS_PER_ROOM") / ofRoom));
+        assertLimit(
+                "HTTP requests in progress",
+                "1/%d",
+                value("server.security.Backlog#PART_OF_MEMORY") * value("server.http.Bodies#PART_OF_BACKLOG"));
+
+        int treeEntryBytes = 40;
+        double inWindow = 1.0 / value("engine.SortedWindows#WINDOWS_PER_TABLE")
+                + 1.0 / value("engine.SortedWindows#PART_OF_CHANGES");
+        assertLimit("sorted parts", "%d bytes", (long)
+                Math.ceil(inWindow * treeEntryBytes * (int) value("engine.SortedWindows#MAX_WINDOWS")));
+    }
+
+    private static long value(String constant) throws ReflectiveOperationException {
         String[] name = constant.split("#", -1);
         Field field = Class.forName("io.claviger." + name[0]).getDeclaredField(name[1]);
         field.setAccessible(true);
-        long value = field.get(null) instanceof Duration time ? time.toSeconds() : field.getLong(null);
+        return field.get(null) instanceof Duration time ? time.toSeconds() : field.getLong(null);
+    }
+
+    private static void assertLimit(String row, String format, long value) throws IOException {
         assertThat(page("limits.md").lines().filter(line -> line.startsWith("| " + row)))
                 .singleElement()
                 .asString()
-                .containsPattern(" " + Pattern.quote(String.format(Locale.ROOT, format, value / unit)) + "(?!,?\\d)");
+                .containsPattern(" " + Pattern.quote(String.format(Locale.ROOT, format, value)) + "(?!,?\\d)");
+    }
+
+    @Test
+    void theErrorCodesAreThoseOfTheServer() throws Exception {
+        // These two are states of a waiting request.
+        List<String> codes = new ArrayList<>(List.of("429 queued", "429 ready"));
+        Class<?> problems = Class.forName("io.claviger.server.http.Problem");
+        Field status = problems.getDeclaredField("status");
+        status.setAccessible(true);
+        for (Object problem : problems.getEnumConstants()) {
+            codes.add(status.get(problem) + " " + problem.toString().toLowerCase(Locale.ROOT));
+        }
+        assertThat(groups("(?m)^\\| (\\d{3} .*)", page("http-details.md")).stream()
+                        .flatMap(row -> groups("`([a-z_]+)`", row).stream().map(code -> row.substring(0, 4) + code)))
+                .containsExactlyInAnyOrderElementsOf(codes);
     }
 
     @Test
@@ -121,9 +180,17 @@ class ReferenceTest {
 
     @Test
     void everyFieldOfTheJsonOutputIsDescribed() throws IOException {
-        String source =
-                Files.readString(ROOT.resolve("claviger-cli/src/main/java/io/claviger/cli/admin/AdminJson.java"));
-        List<String> written = groups("\\.\\w+\\(\\s*\"([a-z_]+)\",", source);
+        Path commands = ROOT.resolve("claviger-cli/src/main/java/io/claviger/cli");
+        List<String> written = new ArrayList<>(
+                groups("\\.\\w+\\(\\s*\"([a-z_]+)\",", Files.readString(commands.resolve("admin/AdminJson.java"))));
+        try (Stream<Path> files = Files.walk(commands)) {
+            for (Path file : files.filter(each -> each.toString().matches(".*(Command|Json)\\.java"))
+                    .toList()) {
+                written.addAll(groups(
+                        "(?:\\.add\\(|\\.addProperty\\(|printList\\(\\s*out\\(\\),)\\s*\"([a-z_0-9]+)\",",
+                        Files.readString(file)));
+            }
+        }
         String section = page("command-details.md").split("## JSON output", -1)[1];
         assertThat(written).hasSizeGreaterThan(40).isSubsetOf(groups("`([a-z_0-9]+)`", section));
         String sources = sources();

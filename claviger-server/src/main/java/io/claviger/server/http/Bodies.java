@@ -31,6 +31,9 @@ final class Bodies {
     /** The server keeps a body three times: as bytes, as text and as a parsed request. */
     private static final int COPIES = 3;
 
+    /** The room for long bodies in progress, as a part of the backlog's limit. */
+    private static final int PART_OF_BACKLOG = 2;
+
     private final Backlog backlog;
     private final Duration work;
     private final int roomBytes;
@@ -50,7 +53,7 @@ final class Bodies {
     Bodies(Backlog backlog, Duration work) {
         this.backlog = backlog;
         this.work = work;
-        this.roomBytes = (int) Math.min(Integer.MAX_VALUE, backlog.limitBytes() / 2);
+        this.roomBytes = (int) Math.min(Integer.MAX_VALUE, backlog.limitBytes() / PART_OF_BACKLOG);
         this.room = new Semaphore(roomBytes);
     }
 

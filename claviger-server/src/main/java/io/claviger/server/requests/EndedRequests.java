@@ -12,9 +12,10 @@ import java.util.function.LongSupplier;
 final class EndedRequests {
     static final long KEPT_NANOS = 60_000_000_000L;
 
-    /** An entry takes about 100 bytes, and all may take a sixteenth of the heap. */
-    private static final long HEAP_PER_ENTRY = 1_600;
+    /** The approximate size of an entry. */
+    private static final int ENTRY_BYTES = 100;
 
+    private static final int PART_OF_HEAP = 16;
     private static final int MAX_ENTRIES = 1_000_000;
 
     private final Map<Long, Ended> ended = new LinkedHashMap<>();
@@ -25,7 +26,7 @@ final class EndedRequests {
 
     EndedRequests(LongSupplier nanoTime, long heapBytes) {
         this.nanoTime = nanoTime;
-        this.most = Math.min(MAX_ENTRIES, heapBytes / HEAP_PER_ENTRY);
+        this.most = Math.min(MAX_ENTRIES, heapBytes / PART_OF_HEAP / ENTRY_BYTES);
     }
 
     /** @param existed whether the deletion found a grant or a waiter */

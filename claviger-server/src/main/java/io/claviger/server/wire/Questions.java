@@ -43,9 +43,12 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
     /** The approximate limit of all records in an answer, in bytes. */
     private static final int RECORDS_BYTES = 1024 * 1024;
 
-    /** The limit of the holders of one name in an answer, in bytes: a 32nd of the heap, and less than a frame. */
-    private static final long HOLDERS_BYTES = Math.min(
-            Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4, Runtime.getRuntime().maxMemory() / 32);
+    private static final int HOLDERS_PART_OF_HEAP = 32;
+    private static final long MAX_HOLDERS_BYTES = Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4;
+
+    /** The limit of the holders of one name in an answer, in bytes: a part of the heap, and less than a frame. */
+    private static final long HOLDERS_BYTES =
+            Math.min(MAX_HOLDERS_BYTES, Runtime.getRuntime().maxMemory() / HOLDERS_PART_OF_HEAP);
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
