@@ -73,8 +73,10 @@ class LockMetricsTest {
     void aLossIsCountedWithItsReason() throws Exception {
         CountDownLatch lost = new CountDownLatch(1);
         Lease lease =
-                client.lock("a", LockOptions.manualLease(Duration.ofMillis(10))).acquire();
+                client.lock("a", LockOptions.manualLease(Duration.ofHours(1))).acquire();
+        // A listener that is added after the loss could run before that of the metrics has ended.
         lease.onLost(reason -> lost.countDown());
+        lease.renewAsync(Duration.ofMillis(10));
         lost.await();
         lease.close();
         assertThat(count("claviger.lock.held", "lost")).isEqualTo(1);

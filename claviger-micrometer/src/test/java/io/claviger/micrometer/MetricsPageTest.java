@@ -62,9 +62,10 @@ class MetricsPageTest {
             client.lock("a").acquireAsync().cancel(true);
             lease.release();
             CountDownLatch lost = new CountDownLatch(1);
-            client.lock("b", LockOptions.manualLease(Duration.ofMillis(10)))
-                    .acquire()
-                    .onLost(reason -> lost.countDown());
+            var expiring = client.lock("b", LockOptions.manualLease(Duration.ofHours(1)))
+                    .acquire();
+            expiring.onLost(reason -> lost.countDown());
+            expiring.renewAsync(Duration.ofMillis(10));
             lost.await();
         }
         return registry.getMeters();
