@@ -136,4 +136,4 @@ tests:
           - exp_labels: {severity: warning, instance: shop-1}
             exp_annotations:
               summary: shop-1 cannot read the state of the jobs
-              description: An overdue job would raise no alert. The log of the application has the cause.
+              description: An overdue job would raise no alert. Look at its log and its load.

@@ -89,7 +89,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read the state of the jobs"
-          description: An overdue job would raise no alert. The log of the application has the cause.
+          description: An overdue job would raise no alert. Look at its log and its load.
 
       - alert: ClavigerLongQueue
         expr: min_over_time(claviger_lock_waiters[30m]) > 0

@@ -18,6 +18,7 @@ import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Response;
 import io.claviger.wire.Shortage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -79,6 +80,7 @@ public final class Console {
     private final SharedCopy<Described> contention;
     private final SharedCopy<LockCopy> allLocks;
     private final SharedCopy<AllSessions> allSessions;
+    private final LatestJobs latestJobs = new LatestJobs(Duration.ofSeconds(1));
     private volatile @Nullable PrometheusPage metrics;
 
     /** Creates the console of a server. */
@@ -446,13 +448,13 @@ public final class Console {
      */
     public CompletionStage<String> metrics(Caller caller, String contentType, Executor threads) {
         require(caller, Need.SEE_SERVER, "read the metrics");
-        return JobScan.find(new RecordScan(sequencer, caller, threads), "", false, JobMetric.MAX_JOBS)
-                .thenCompose(jobs -> sequencer
-                        .query(State::of)
-                        .thenCombineAsync(
-                                shortages(),
-                                (state, full) -> prometheus().text(state, full, jobs, contentType),
-                                threads));
+        RecordScan records = new RecordScan(sequencer, caller, threads);
+        CompletionStage<Optional<JobScan.Found>> jobs =
+                latestJobs.get(() -> JobScan.find(records, "", false, JobMetric.MAX_JOBS));
+        return sequencer
+                .query(State::of)
+                .thenCombineAsync(shortages(), (state, full) -> prometheus().update(state, full), threads)
+                .thenCombineAsync(jobs, (page, found) -> page.text(found, contentType), threads);
     }
 
     private synchronized PrometheusPage prometheus() {

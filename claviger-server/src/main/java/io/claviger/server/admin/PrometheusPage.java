@@ -23,7 +23,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
@@ -36,7 +36,7 @@ public final class PrometheusPage {
     private final MultiGauge differing;
     private volatile State state = new State(0, 0, 0, 0, 0);
     private volatile List<Shortage> full = List.of();
-    private volatile JobScan.Found jobs = new JobScan.Found(List.of(), Map.of(), true);
+    private volatile Optional<JobScan.Found> jobs = Optional.empty();
 
     /** The gauges of the engine at one moment. */
     public record State(int locks, int holders, int waiters, int sessions, int records) {
@@ -68,7 +68,12 @@ public final class PrometheusPage {
         for (JobMetric metric : JobMetric.values()) {
             registry.getPrometheusRegistry().register((Collector) () -> snapshot(metric));
         }
-        Gauge.builder(JobMetric.OMITTED, this, page -> Math.max(0, page.jobs.total() - JobMetric.MAX_JOBS))
+        Gauge.builder(
+                        JobMetric.OMITTED,
+                        this,
+                        page -> page.jobs
+                                .map(found -> Math.max(0.0, found.total() - JobMetric.MAX_JOBS))
+                                .orElse(Double.NaN))
                 .description(JobMetric.OMITTED_DESCRIPTION)
                 .register(registry);
         cluster = server.cluster();
@@ -103,11 +108,15 @@ public final class PrometheusPage {
         new UptimeMetrics().bindTo(registry);
     }
 
-    /** Returns the page in the format with this content type. */
-    String text(State now, List<Shortage> fullNow, JobScan.Found jobsNow, String contentType) {
-        jobs = jobsNow;
+    PrometheusPage update(State now, List<Shortage> fullNow) {
         full = fullNow;
         state = now;
+        return this;
+    }
+
+    /** Returns the page in the format with this content type. The jobs are empty if their state is unknown. */
+    String text(Optional<JobScan.Found> jobsNow, String contentType) {
+        jobs = jobsNow;
         listNodes();
         return registry.scrape(contentType);
     }
@@ -115,7 +124,7 @@ public final class PrometheusPage {
     private GaugeSnapshot snapshot(JobMetric metric) {
         GaugeSnapshot.Builder gauge =
                 GaugeSnapshot.builder().name(metric.meter().replace('.', '_')).help(metric.description());
-        for (JobStatus job : jobs.first()) {
+        for (JobStatus job : jobs.map(JobScan.Found::first).orElse(List.of())) {
             gauge.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
                     .labels(Labels.of(JobMetric.LABEL, job.name()))
                     .value(metric.of(job))

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -55,8 +56,12 @@ class JobStatesE2eTest {
         }
     }
 
-    private String metrics() {
-        return server.client().send("GET", "/metrics", "").body();
+    /** Returns the first page of metrics that has the result of a scan. */
+    static String metrics(RestServer server) {
+        return Stream.generate(() -> server.client().send("GET", "/metrics", "").body())
+                .filter(page -> !page.contains("claviger_jobs_omitted NaN"))
+                .findFirst()
+                .orElseThrow();
     }
 
     private JsonArray jobs(String query) {
@@ -75,7 +80,7 @@ class JobStatesE2eTest {
         putRuns(server, IntStream.range(0, 1_001).mapToObj(job -> "job" + job).toList(), "succeeded", 0);
         putRun(server, "z\"late\n", "succeeded", 2);
         putRun(server, "zombie", "running", 0);
-        assertThat(metrics().lines())
+        assertThat(metrics(server).lines())
                 .contains(
                         "claviger_job_overdue{name=\"z\\\"late\\n\"} 1.0",
                         "claviger_job_failed{name=\"zombie\"} 1.0",

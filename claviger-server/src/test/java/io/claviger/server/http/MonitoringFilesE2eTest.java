@@ -42,7 +42,7 @@ class MonitoringFilesE2eTest {
     private static Set<String> exported() {
         try (RestServer server = RestServer.withConsole(ServerConfig.builder())) {
             JobStatesE2eTest.putRun(server, "backup", "succeeded", 0);
-            return metrics(server.client().send("GET", "/metrics", "").body());
+            return metrics(JobStatesE2eTest.metrics(server));
         }
     }
 
