@@ -41,13 +41,14 @@ class Occurrence:
     def contradicts(self, other: Occurrence) -> bool:
         """Returns whether two hosts are known to disagree about the keys of a job."""
         if not self.schedule or not other.schedule:
-            return self.is_scheduled != other.is_scheduled
+            overlaps = other.start < self.start < other.next or self.start < other.start < self.next
+            return self.is_scheduled != other.is_scheduled or overlaps
         if self.schedule != other.schedule:
             return True
         return bool(self.zone and other.zone) and _offsets(self.zone, self.start) != _offsets(other.zone, self.start)
 
     def __str__(self) -> str:
-        schedule = repr(self.schedule) if self.schedule else "the times of a scheduler"
+        schedule = repr(self.schedule) if self.schedule else f"the scheduled time {self.key}"
         return f"{schedule} in {self.zone}" if self.zone else schedule
 
 

@@ -335,8 +335,15 @@ class _Turn:
             try:
                 return self._write(value)
             except ClavigerError as failure:
-                if isinstance(failure, LockLostError) or steady() >= deadline or self._lease.lost.wait(1):
+                if isinstance(failure, LockLostError) or steady() >= deadline or not self._is_held_after(1):
                     raise
+
+    def _is_held_after(self, seconds: float) -> bool:
+        """Waits for a loss of the grant. The time limit is none, because the task has returned before it."""
+        validity = self._lease._claim.validity
+        if self._lease.lost.wait(seconds) and validity.held() > 0:
+            self._lease._claim.ended.wait(seconds)
+        return validity.held() > 0
 
     def _write(self, value: bytes | None) -> None:
         if self._lease._claim.validity.held() == 0:

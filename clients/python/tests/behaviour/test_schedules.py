@@ -4,12 +4,14 @@ import asyncio
 import json
 import logging
 from datetime import datetime, timedelta, timezone
+from urllib.parse import parse_qs
 from zoneinfo import ZoneInfo
 
 import claviger
 import pytest
 from claviger._occurrences import of_period
-from servers import LIMIT, until
+from claviger._store import Store
+from servers import LIMIT, ROOT, until
 
 BERLIN = ZoneInfo("Europe/Berlin")
 EVENING = datetime(2026, 3, 30, 20, 30, tzinfo=BERLIN)
@@ -99,3 +101,30 @@ def test_O13_the_command_line_reads_the_summary(client, server, name):
     assert found["due"][:19] == (now + DAY + timedelta(minutes=5)).isoformat()[:19]
     assert client.once_per(name, "day", watched=False).run(nothing)
     assert client.records.get(f".claviger/once/{name}/ ") is None
+
+
+def test_O13_a_summary_of_the_first_format_keeps_its_success(client, name):
+    fixture = (ROOT / "claviger-testkit/src/test/resources/job-summary-1.txt").read_text().strip()
+    client.records.put(f".claviger/once/{name}/ ", fixture)
+    with pytest.raises(ZeroDivisionError):
+        client.once_per(name, "day", zone=timezone.utc).run(lambda attempt: 1 / 0)
+    summary = parse_qs(client.records.get(f".claviger/once/{name}/ ").text)
+    assert summary["success"] == parse_qs(fixture)["success"] and summary["run"] != parse_qs(fixture)["run"]
+
+
+def test_O9_a_time_between_two_scheduled_times_warns(client, name, caplog):
+    for late in (0, 137):
+        client.once_at(name, EVENING + timedelta(seconds=late), EVENING + DAY).run(nothing)
+    until(lambda: "18:32:17Z here" in caplog.text)
+
+
+def test_O10_a_success_within_the_limit_is_recorded_after_it(monkeypatch):
+    def refuse_once(*_):
+        monkeypatch.undo()
+        server.advance(3600)
+        raise claviger.RejectedError("the disk is full")
+
+    with claviger.testing.MemoryServer() as server:
+        job = server.connect().once("job", "v1", at_most=3600)
+        assert job.run(lambda attempt: monkeypatch.setattr(Store, "put", refuse_once))
+        assert not job.run(pytest.fail)

@@ -7,6 +7,7 @@ import io.claviger.cli.command.Connection;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Map;
 import java.util.UUID;
@@ -107,5 +108,16 @@ class ScheduledJobsTest {
                 .contains("claviger_job_overdue{name=\"a\\\"b\\\\\\nc\"} 1", "claviger_job_overdue{name=\"poll\"} 0");
         claviger(0, "once", "forget", name, "--all");
         claviger(0, "once", "check");
+    }
+
+    @Test
+    void aScheduleThatItsSchedulerMayReadDifferentlyWarns() throws Exception {
+        InJvm cronie = InJvm.start(
+                opener, Map.of("TZ", "UTC", "CRON_TZ", "JST-9"), "run", "--once-per", RARE, "a", "--", "true");
+        assertThat(cronie.status()).isZero();
+        assertThat(cronie.err()).contains("does not use CRON_TZ");
+        int otherDay = LocalDate.now(ZoneOffset.UTC).plusDays(3).getDayOfWeek().getValue();
+        assertThat(claviger(0, "run", "--once-per", "0 0 */2 * " + otherDay, "b", "--", "true"))
+                .contains("1-31/2");
     }
 }

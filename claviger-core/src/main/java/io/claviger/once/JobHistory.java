@@ -6,7 +6,10 @@ import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -23,6 +26,10 @@ public final class JobHistory {
     private static final String SUCCESS = "success";
     private static final String KEY = "_key";
 
+    /** With this many runs in a row without a success, a running attempt no longer makes a job healthy. */
+    private static final int FAILING_RUNS = 3;
+
+    private final List<RunRecord> lastRuns = new ArrayList<>();
     private final String name;
     private final String prefix;
     private final String summaryKey;
@@ -104,6 +111,13 @@ public final class JobHistory {
     }
 
     void addRun(RunRecord record) {
+        if (record.occurrence().isPresent()) {
+            lastRuns.removeIf(record::hasKeyOf);
+            lastRuns.add(record);
+            if (lastRuns.size() > FAILING_RUNS) {
+                lastRuns.remove(Collections.min(lastRuns, order));
+            }
+        }
         // A run with a key of the caller's choice says nothing about the schedule.
         newest = later(
                 newest,
@@ -158,7 +172,7 @@ public final class JobHistory {
 
     /** Like {@link #status}, but a job that is not watched is never overdue. */
     public JobStatus watchedStatus() {
-        return isWatched() ? status() : new JobStatus(newest.orElseThrow(), success, Optional.empty());
+        return isWatched() ? status() : new JobStatus(newest.orElseThrow(), success, Optional.empty(), false);
     }
 
     /** Returns the state of a job that has a run. */
@@ -168,6 +182,8 @@ public final class JobHistory {
                 .filter(own -> !now.isBefore(own.due()))
                 .map(Occurrence::expected)
                 .or(() -> last.deadline().filter(end -> unfinished().isPresent() && now.isAfter(end)));
-        return new JobStatus(last, success, overdue);
+        boolean keepsFailing = lastRuns.size() == FAILING_RUNS
+                && lastRuns.stream().noneMatch(record -> record.run().state() == JobRun.State.SUCCEEDED);
+        return new JobStatus(last, success, overdue, keepsFailing);
     }
 }

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public enum JobMetric {
     OVERDUE("claviger.job.overdue", "1 if a run of the job was due and has not started, or the job hangs"),
-    FAILED("claviger.job.failed", "1 if the newest run of the job has failed, and no attempt is running"),
+    FAILED("claviger.job.failed", "1 if the newest run of the job has failed, or it runs after two failed ones"),
     LAST_SUCCESS("claviger.job.last.success.timestamp.seconds", "The end of the last successful run; 0 without one"),
     LAST_DURATION("claviger.job.last.duration.seconds", "The length of the last attempt that has ended");
 

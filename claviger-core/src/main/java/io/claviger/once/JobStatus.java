@@ -18,7 +18,7 @@ public final class JobStatus {
     public enum State {
         /** A later run was due, or the attempt still runs after its time limit. */
         OVERDUE,
-        /** The run has failed or was abandoned, and no attempt is running. */
+        /** The run has failed or was abandoned, and no attempt is running. Or it runs, but the two before it have failed. */
         FAILED,
         /** An attempt holds the lock. */
         RUNNING,
@@ -34,11 +34,13 @@ public final class JobStatus {
     private final RunRecord last;
     private final Optional<RunRecord> success;
     private final Optional<Instant> overdueSince;
+    private final boolean keepsFailing;
 
-    JobStatus(RunRecord last, Optional<RunRecord> success, Optional<Instant> overdueSince) {
+    JobStatus(RunRecord last, Optional<RunRecord> success, Optional<Instant> overdueSince, boolean keepsFailing) {
         this.last = last;
         this.success = success;
         this.overdueSince = overdueSince;
+        this.keepsFailing = keepsFailing;
     }
 
     /** Returns the name of the job. */
@@ -53,7 +55,7 @@ public final class JobStatus {
         }
         return switch (last.run().state()) {
             case SUCCEEDED -> State.OK;
-            case RUNNING -> State.RUNNING;
+            case RUNNING -> keepsFailing ? State.FAILED : State.RUNNING;
             case FAILED, ABANDONED -> State.FAILED;
         };
     }
@@ -98,7 +100,7 @@ public final class JobStatus {
     /** Returns this status with a further demand: a healthy job is overdue unless it has succeeded within a time. */
     public JobStatus within(Duration time, Instant now) {
         Instant due = lastSuccess().map(end -> end.plus(time)).orElse(now);
-        return isHealthy() && !due.isAfter(now) ? new JobStatus(last, success, Optional.of(due)) : this;
+        return isHealthy() && !due.isAfter(now) ? new JobStatus(last, success, Optional.of(due), keepsFailing) : this;
     }
 
     @Override

@@ -106,9 +106,13 @@ public record Occurrence(
     /** Returns whether two hosts are known to disagree about the keys of a job. */
     boolean contradicts(Occurrence other) {
         if (schedule.isEmpty() || other.schedule.isEmpty()) {
-            return isScheduled() != other.isScheduled();
+            return isScheduled() != other.isScheduled() || beginsWithin(other) || other.beginsWithin(this);
         }
         return !schedule.equals(other.schedule) || !hasZone(other.zone);
+    }
+
+    private boolean beginsWithin(Occurrence other) {
+        return start.isAfter(other.start) && start.isBefore(other.next);
     }
 
     /** Two names may mean one zone, so their offsets in summer and winter decide. */
@@ -127,7 +131,7 @@ public record Occurrence(
     }
 
     String describe() {
-        return (schedule.isEmpty() ? "the times of a scheduler" : "'" + schedule + "'")
+        return (schedule.isEmpty() ? "the scheduled times " + start + " and " + next : "'" + schedule + "'")
                 + (zone.isEmpty() ? "" : " in " + zone);
     }
 
@@ -136,7 +140,8 @@ public record Occurrence(
     }
 
     private static Instant checked(String field, Instant time) {
-        if (!isPlausible(Objects.requireNonNull(time, field))) {
+        if (!isPlausible(Objects.requireNonNull(
+                time, "'" + field + "' is null. Pass a time, also for the last run of a schedule"))) {
             throw new IllegalArgumentException("'" + field + "' must be in the years 1970 to 9998, but it is " + time);
         }
         return time.truncatedTo(ChronoUnit.SECONDS);

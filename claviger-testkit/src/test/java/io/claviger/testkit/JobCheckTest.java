@@ -18,6 +18,9 @@ import io.claviger.once.JobRuns;
 import io.claviger.once.JobStatus;
 import io.claviger.once.JobStatus.State;
 import io.claviger.once.Once;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -222,17 +225,33 @@ class JobCheckTest {
     }
 
     @Test
-    void O13_aSummaryOfTheFirstFormatIsRead() {
-        String run =
-                "format%3D1%26attempts%3D2%26host%3Dweb1%26token%3D7%26schedule%3Dday%26zone%3DUTC%26scheduled_ms%3D0"
-                        + "%26next_ms%3D86400000%26due_ms%3D172800000%26duration_ms%3D500%26started_ms%3D";
-        client.keyValues()
-                .put(
-                        ".claviger/once/job/ ",
-                        Value.text("format=1&run_key=b&run=" + run + "9000%26state%3Dfailed" + "&success_key=a&success="
-                                + run + "1000%26state%3Dsucceeded"));
-        assertThat(status(Instant.ofEpochSecond(10)).state()).isEqualTo(State.FAILED);
-        assertThat(status(MONDAY).lastSuccess()).contains(Instant.ofEpochMilli(1500));
-        assertThat(status(MONDAY).overdueSince()).contains(Instant.ofEpochMilli(172_800_000));
+    void O13_aSummaryOfTheFirstFormatIsRead() throws IOException {
+        String fixture = Files.readString(Path.of("src/test/resources/job-summary-1.txt"));
+        client.keyValues().put(".claviger/once/job/ ", Value.text(fixture.strip()));
+        assertThat(status(day(1)).state()).isEqualTo(State.FAILED);
+        assertThat(status(day(1)).lastRun().host()).isEqualTo("web ä");
+        assertThat(status(day(3)).lastSuccess()).contains(Instant.parse("2026-03-30T03:00:01.5Z"));
+        assertThat(status(day(3)).overdueSince()).contains(Instant.parse("2026-04-02T00:00:00Z"));
+    }
+
+    @Test
+    void O11_aJobThatAlwaysRunsAndNeverSucceedsHasFailed() throws InterruptedException {
+        List<State> states = new ArrayList<>();
+        for (int number = 0; number < 5; number++) {
+            Once job = nightly(number, day(number));
+            try (Lease lease = job.lock().acquire()) {
+                Attempt attempt = (Attempt) job.begin(lease).join();
+                states.add(status(day(number)).state());
+                attempt.exited(number == 3 ? 0 : 124).join();
+            }
+        }
+        assertThat(states).containsExactly(State.RUNNING, State.RUNNING, State.FAILED, State.FAILED, State.RUNNING);
+    }
+
+    @Test
+    void O9_aTimeBetweenTwoScheduledTimesWarns() throws InterruptedException {
+        nightly(0, MONDAY).run(NOTHING);
+        at(client.onceAt("job", MONDAY.plusSeconds(137), day(1)), MONDAY, "UTC").run(NOTHING);
+        assertThat(log).singleElement().asString().contains("18:32:17Z", "may run twice");
     }
 }

@@ -129,7 +129,8 @@ final class OnceCheckCommand extends RunsCommand {
         return switch (job.state()) {
             case OK -> "";
             case RUNNING -> running;
-            case FAILED -> failure(job);
+            case FAILED ->
+                run.state() == JobRun.State.RUNNING ? "the two previous runs failed; " + running : failure(job);
             case OVERDUE -> {
                 Instant due = job.overdueSince().orElseThrow();
                 String when = minute(due) + " UTC, " + age(due, now) + " ago";

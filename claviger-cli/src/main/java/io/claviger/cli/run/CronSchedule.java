@@ -22,8 +22,10 @@ import java.util.BitSet;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The five fields of a crontab, with the meaning that cron(8) gives them.
@@ -121,7 +123,7 @@ final class CronSchedule {
     private final BitSet weekdays;
     private final boolean needsBothDays;
 
-    private CronSchedule(String text, String[] fields) {
+    private CronSchedule(String text, String[] fields, boolean stepIsStar) {
         this.text = text;
         BitSet minutes = Field.MINUTE.parse(fields[0]);
         Field.HOUR.parse(fields[1]).stream()
@@ -132,7 +134,8 @@ final class CronSchedule {
         weekdays = Field.WEEKDAY.parse(fields[4].replace("sun-sun", "0").replaceAll("\\bsun(?=[-/])", "0"));
         weekdays.set(SUNDAY, weekdays.get(0) || weekdays.get(SUNDAY));
         // Cron looks only at the first character, so a step after a star counts as a star.
-        needsBothDays = fields[2].startsWith("*") || fields[4].startsWith("*");
+        needsBothDays = Stream.of(fields[2], fields[4])
+                .anyMatch(field -> stepIsStar ? field.startsWith("*") : field.matches("\\*(/1)?"));
     }
 
     /**
@@ -157,9 +160,15 @@ final class CronSchedule {
             throw new IllegalArgumentException("has " + fields.length + " fields. Expected five, as in " + EXAMPLE
                     + ": minute, hour, day of the month, month and day of the week");
         }
-        CronSchedule schedule = new CronSchedule(text, fields);
+        CronSchedule schedule = new CronSchedule(text, fields, true);
         schedule.following(LocalDate.EPOCH.atStartOfDay());
         return schedule;
+    }
+
+    /** Returns this schedule as Kubernetes and croniter read it, if that differs: a day with a step is no star there. */
+    Optional<CronSchedule> otherReading() {
+        return Optional.of(new CronSchedule(text, text.split(" ", -1), false))
+                .filter(other -> other.needsBothDays != needsBothDays);
     }
 
     /** Returns the times of this schedule in a zone. */

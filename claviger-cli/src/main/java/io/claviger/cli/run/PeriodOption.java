@@ -11,6 +11,7 @@ import io.claviger.once.Timetable;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,20 +56,41 @@ final class PeriodOption {
             return ofCalendar(period(text), environment, say);
         }
         try {
-            return ofSchedule(CronSchedule.parse(text), environment);
+            return ofSchedule(CronSchedule.parse(text), environment, say);
         } catch (IllegalArgumentException | UnsupportedOperationException wrong) {
             throw new BadOptionException(NAME, StrayCharacters.quoted(text) + " " + wrong.getMessage());
         }
     }
 
-    private static OncePlan.Period ofSchedule(CronSchedule schedule, Map<String, String> environment) {
+    private static OncePlan.Period ofSchedule(
+            CronSchedule schedule, Map<String, String> environment, Consumer<String> say) {
         ZonedDateTime now = now(environment);
         missingZone(now, environment).ifPresent(zone -> {
             throw new BadOptionException("TZ names the time zone " + zone
                     + ", which this host does not have. Correct TZ, or install tzdata");
         });
         HostZone zone = new HostZone(environment);
-        return new OncePlan.Period(schedule.in(zone.name(), zone::offsetAt).at(now.toInstant()), now.toInstant());
+        Instant start = now.toInstant();
+        Occurrence current = schedule.in(zone.name(), zone::offsetAt).at(start);
+        schedule.otherReading()
+                .filter(other -> !other.in("", zone::offsetAt).at(start).key().equals(current.key()))
+                .ifPresent(
+                        other -> say.accept(
+                                "WARNING: this start counts for " + current.key() + ": as in cron, both day fields"
+                                        + " must match if one begins with *. If your scheduler needs only one, write a range such as 1-31/2 for */2"));
+        checkCronZone(now, environment, say);
+        return new OncePlan.Period(current, start);
+    }
+
+    /** Only some versions of cron obey {@code CRON_TZ}, and all pass it on. So it cannot replace {@code TZ}. */
+    private static void checkCronZone(ZonedDateTime now, Map<String, String> environment, Consumer<String> say) {
+        String zone = environment.getOrDefault("CRON_TZ", "");
+        Map<String, String> ofCron = new HashMap<>(environment);
+        ofCron.put("TZ", zone);
+        if (!zone.isEmpty() && !now(ofCron).getOffset().equals(now.getOffset())) {
+            say.accept("WARNING: --once-per does not use CRON_TZ, which is " + LockWords.quoted(zone)
+                    + ", so runs may be skipped. Set TZ to the same zone, or remove CRON_TZ if your cron ignores it");
+        }
     }
 
     private static OncePlan.Period ofCalendar(

@@ -20,7 +20,7 @@ const outcome = run => run.state + (run.exit_status > 0 ? ` (${run.exit_status})
 
 function condition({state: word, last_run: run, overdue_since_millis: since}) {
   if (word === 'overdue') return run.state === 'running' ? 'overdue, still running' : `overdue for ${whole(now() - since)}`;
-  if (word === 'failed') return `failed, ${many(run.attempts, 'attempt')}`;
+  if (word === 'failed') return run.state === 'running' ? 'failed, running again' : `failed, ${many(run.attempts, 'attempt')}`;
   return word === 'running' && run.attempts > 1 ? `running, attempt ${count(run.attempts)}` : word;
 }
 
