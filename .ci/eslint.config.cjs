@@ -1,4 +1,4 @@
-const ofNode = ['AbortController', 'AbortSignal', 'clearTimeout', 'console', 'fetch', 'process', 'setTimeout'];
+const ofNode = ['AbortController', 'AbortSignal', 'URLSearchParams', 'clearTimeout', 'console', 'fetch', 'process', 'setTimeout'];
 
 module.exports = [
   require('@eslint/js').configs.recommended,
