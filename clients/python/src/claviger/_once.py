@@ -14,7 +14,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import NoReturn
 
-from . import _arguments, _native, _records, _runs
+from . import _arguments, _cancellation, _native, _records, _runs
 from ._clock import steady
 from ._errors import AttemptsExhaustedError, ClavigerError, ConflictError, LockBusyError, LockLostError, RejectedError
 from ._lease import Lease
@@ -117,6 +117,7 @@ class Once:
         """Like `run`, for a coroutine function. Cancelling a running task is a failure of its attempt.
 
         Once the task has returned, no cancellation keeps its success from being recorded.
+        Under asyncio, `at_most` cancels the task, and the call raises LockLostError.
         """
         _check(task)
         turn = self._turn()
@@ -229,7 +230,8 @@ class _Turn:
         attempt = self._attempt(lease)
         self._has_started = True
         started = task(attempt)
-        self._returned[None] = await started if inspect.isawaitable(started) else started
+        with contextlib.nullcontext() if self._at_most is None else _cancellation.at_limit(lease):
+            self._returned[None] = await started if inspect.isawaitable(started) else started
         _finished(self._returned[None])
 
     def conclude(self) -> Pending[Outcome]:

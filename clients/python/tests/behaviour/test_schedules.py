@@ -128,3 +128,21 @@ def test_O10_a_success_within_the_limit_is_recorded_after_it(monkeypatch):
         job = server.connect().once("job", "v1", at_most=3600)
         assert job.run(lambda attempt: monkeypatch.setattr(Store, "put", refuse_once))
         assert not job.run(pytest.fail)
+
+
+def test_O10_the_limit_cancels_a_coroutine_whose_lock_stays_until_it_ends():
+    held = []
+
+    async def hang(attempt):
+        server.advance(3600)
+        try:
+            await asyncio.sleep(LIMIT)
+        except asyncio.CancelledError:
+            held.append(server.is_held("job"))
+            raise
+
+    with claviger.testing.MemoryServer() as server:
+        job = server.connect().once("job", "v1", at_most=3600)
+        with pytest.raises(claviger.LockLostError, match="at_most"):
+            asyncio.run(job.run_async(hang))
+        assert held == [True] and job.run(lambda attempt: str(attempt.number)).text == "2"
