@@ -56,6 +56,8 @@ class ScheduledJobsTest {
                 .contains("in quotes");
         assertThat(claviger(2, "run", "--once-per", "0 24 * * *", "job", "--", "true"))
                 .contains("--once-per", "'24' as its hour");
+        assertThat(inZone("+02:00", 2, "run", "--once-per", "@daily", "job", "--", "true"))
+                .contains("TZ");
         assertThat(inZone("Europe/Berln", 2, "run", "--once-per", "@daily", "job", "--", "true"))
                 .contains("TZ", "Berln");
         assertThat(claviger(2, "run", "--at-most", "0", "job", "--", "true")).contains("--at-most");

@@ -104,9 +104,13 @@ public record Timetable(List<Line> lines, String zone) {
         }
     }
 
-    /** Returns an expression in lower case with single spaces, and the five fields for a nickname. */
+    /** Returns an expression in lower case with single spaces and stars for {@code ?}, or the fields of a nickname. */
     public static String normalized(String expression) {
-        String text = expression.replaceAll("[\\s\\h]+", " ").strip().toLowerCase(Locale.ROOT);
+        String text = expression
+                .replaceAll("[\\s\\h]+", " ")
+                .replace('?', '*')
+                .strip()
+                .toLowerCase(Locale.ROOT);
         return NICKNAMES.getOrDefault(text, text);
     }
 

@@ -5,6 +5,8 @@ import io.claviger.once.Attempt;
 import io.claviger.once.Once;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobCall {
     private static final Log LOG = LogFactory.getLog(Locked.class);
+    private static final Duration MAX_LEAD = Duration.ofSeconds(1);
 
     /** Receives the end of the transaction of a call. */
     interface Transaction {
@@ -65,9 +68,12 @@ final class JobCall {
         }
     }
 
-    /** Returns the time until the next scheduled run; empty without a schedule. */
+    /**
+     * Returns the time until shortly before the next scheduled run; empty without a schedule. Spring plans a call when the
+     * previous one has ended, so it would skip that run after a longer wait.
+     */
     Optional<Duration> waitLimit() {
-        return job.waitLimit();
+        return job.waitLimit().map(left -> left.minus(Collections.min(List.of(MAX_LEAD, left.dividedBy(4)))));
     }
 
     /**

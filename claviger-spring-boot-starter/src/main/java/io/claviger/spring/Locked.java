@@ -76,6 +76,7 @@ public @interface Locked {
     /**
      * The time limit of the work from the grant, such as {@code 2h}; see {@link LockOptions#atMost()}. It acts like a loss,
      * but the lock stays taken until the work has ended. A call that shares the lock of its caller has the caller's limit.
+     * A returned future that never completes keeps the lock, so give it a timeout of its own.
      */
     String atMost() default "";
 

@@ -207,7 +207,8 @@ final class LockedMethod {
     @Nullable
     Object notGranted(String called) {
         if (!settings.skip()) {
-            throw new LockBusyException("the lock '" + called + "' is taken");
+            throw new LockBusyException("the lock '" + called
+                    + (maxWait.isPresent() ? "' is taken" : "' is still taken at its next scheduled time"));
         }
         Class<?> result = method.getReturnType();
         if (result == Optional.class) {

@@ -130,12 +130,19 @@ final class MethodSchedule {
 
     private Timetable.Line line(Cron cron) {
         // Without its second 0, the text equals that of a crontab with the same times.
-        String text = Timetable.normalized(cron.text()).replace('?', '*').replaceFirst("^0 (?=(\\S+ ){4})", "");
+        String text = Timetable.normalized(cron.text()).replaceFirst("^0 (?=(\\S+ ){4})", "");
         return new Timetable.Line(
                 text, time -> following(cron, time), zoneOf(cron).getRules()::getOffset);
     }
 
+    /** Spring skips {@code 1W} if it is asked during the weekend before that day. So this also asks from an earlier day. */
     private static LocalDateTime following(Cron cron, LocalDateTime time) {
+        LocalDateTime direct = next(cron, time);
+        LocalDateTime fromBefore = next(cron, time.minusDays(3));
+        return fromBefore.isAfter(time) && fromBefore.isBefore(direct) ? fromBefore : direct;
+    }
+
+    private static LocalDateTime next(Cron cron, LocalDateTime time) {
         return Optional.ofNullable(cron.times().next(time))
                 .orElseThrow(() -> new IllegalArgumentException(
                         "'" + cron.text() + "' never fires. Check its day of the month and its month"));

@@ -72,6 +72,10 @@ class ScheduleTest {
             return Mono.just("done");
         }
 
+        @Scheduled(cron = "0 0 9 1W * *", zone = "UTC")
+        @Locked(value = "job", oncePer = "schedule")
+        public void firstWorkingDay() {}
+
         @Locked(value = "report/{#id}", oncePer = "day")
         public void report(int id) {}
 
@@ -146,13 +150,24 @@ class ScheduleTest {
     }
 
     @Test
-    void O8_aCallGivesUpAtTheNextScheduledTime() throws InterruptedException {
+    void O8_aCallGivesUpShortlyBeforeTheNextScheduledTime() throws InterruptedException {
         client.lock("job").acquire();
         CompletableFuture<?> waiting = jobs.often().toFuture();
-        locks.advance(Duration.ofSeconds(3));
-        assertThat(waiting).isNotDone();
         locks.advance(Duration.ofSeconds(2));
-        assertThatThrownBy(waiting::join).hasCauseInstanceOf(LockBusyException.class);
+        assertThat(waiting).isNotDone();
+        locks.advance(Duration.ofMillis(1_500));
+        assertThatThrownBy(waiting::join)
+                .hasCauseInstanceOf(LockBusyException.class)
+                .hasMessageContaining("next scheduled time");
+    }
+
+    @Test
+    void O11_aFirstWorkingDayAfterAWeekendIsDue() {
+        assertThat(keys(jobs::firstWorkingDay, "2025-10-01T09:00:00Z", "2025-11-02T09:00:00Z"))
+                .containsExactly("2025-10-01T09:00Z");
+        assertThat(JobRuns.of(client).check(beans.now).get(0).occurrence().map(Occurrence::next))
+                .contains(Instant.parse("2025-11-03T09:00:00Z"));
+        assertThat(keys(jobs::firstWorkingDay, "2025-11-20T09:00:00Z")).endsWith("2025-11-03T09:00Z");
     }
 
     @Test

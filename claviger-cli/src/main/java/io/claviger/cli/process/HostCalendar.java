@@ -55,7 +55,8 @@ public final class HostCalendar {
         String directory = environment.getOrDefault(ZONE_DIRECTORY, "");
         return Optional.ofNullable(environment.get(ZONE))
                 .map(zone -> zone.replaceFirst("^:", ""))
-                .filter(zone -> zone.contains("/") ? !zone.contains(",") : zone.matches("(?!UTC$|GMT$)\\D+"))
+                .filter(zone ->
+                        zone.contains("/") ? !zone.contains(",") : zone.matches("(?!UTC$|GMT$)\\D+|[-+].*[1-9].*"))
                 .filter(zone -> !(zone.startsWith("/")
                                 ? new File(zone)
                                 : new File(directory.isEmpty() ? "/usr/share/zoneinfo" : directory, zone))

@@ -130,8 +130,11 @@ final class CronSchedule {
                 .forEach(hour -> minutes.stream().forEach(minute -> minutesOfDay.set(60 * hour + minute)));
         days = Field.DAY.parse(fields[2]);
         months = Field.MONTH.parse(fields[3]);
-        // The parser reads "sun" as 7, also at the start of a range.
-        weekdays = Field.WEEKDAY.parse(fields[4].replace("sun-sun", "0").replaceAll("\\bsun(?=[-/])", "0"));
+        // The parser reads "sun" as 7, also at the start of a range. At its end, 0 means 7.
+        weekdays = Field.WEEKDAY.parse(fields[4]
+                .replace("sun-sun", "0")
+                .replaceAll("\\bsun(?=[-/])", "0")
+                .replaceAll("(?<=[1-6a-z])-0\\b", "-7"));
         weekdays.set(SUNDAY, weekdays.get(0) || weekdays.get(SUNDAY));
         // Cron looks only at the first character, so a step after a star counts as a star.
         needsBothDays = Stream.of(fields[2], fields[4])
