@@ -53,7 +53,7 @@ func check(path string) ([]string, error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
-	_, details := porcupine.CheckOperationsVerbose(model, calls[keys[0]], 0)
+	_, details := porcupine.CheckOperationsVerbose(model, decisive(calls[keys[0]]), 0)
 	return keys, porcupine.VisualizePath(model, details, path+".html")
 }
 
@@ -85,7 +85,7 @@ func read(lines io.Reader) (history, error) {
 func (h history) illegalKeys() []string {
 	var keys []string
 	for key, calls := range h {
-		if !porcupine.CheckOperations(model, calls) {
+		if !porcupine.CheckOperations(model, decisive(calls)) {
 			keys = append(keys, key)
 		}
 	}
