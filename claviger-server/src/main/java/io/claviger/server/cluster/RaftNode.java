@@ -92,8 +92,16 @@ final class RaftNode {
      * @throws CorruptDataException if the snapshot and the journal do not fit together
      */
     void open(boolean founds) throws IOException {
-        PeerId name = ownName(storedMembers()).orElse(PortRpc.peer(self));
-        open(name, new Configuration(founds ? List.of(name) : List.of()));
+        List<PeerId> stored = storedMembers();
+        PeerId name = ownName(stored).orElse(PortRpc.peer(self));
+        List<PeerId> first = founds ? List.of(name) : List.of();
+        NodeOptions options = options(new Configuration(first));
+        if ((stored.isEmpty() ? first : stored).equals(List.of(name))) {
+            // A sole member elects itself at the end of JRaft's start, which fails if the timer has elected it already.
+            // Its vote sets the usual delay.
+            options.getRaftOptions().setMaxElectionDelayMs(Integer.MAX_VALUE / 2);
+        }
+        open(name, options);
     }
 
     private List<PeerId> storedMembers() throws IOException {
@@ -113,7 +121,7 @@ final class RaftNode {
                 .findFirst();
     }
 
-    private void open(PeerId name, Configuration first) {
+    private void open(PeerId name, NodeOptions options) {
         NodeManager.getInstance().addAddress(name.getEndpoint());
         // Not the address in the log: a new node fetches the snapshot before it knows that this one has moved.
         snapshots.setServerAddr(PortRpc.peer(self).getEndpoint());
@@ -127,7 +135,7 @@ final class RaftNode {
         node = opened;
         boolean isOpen;
         try {
-            isOpen = opened.init(options(first));
+            isOpen = opened.init(options);
         } catch (IllegalArgumentException inconsistent) {
             isOpen = false;
         }
@@ -222,7 +230,7 @@ final class RaftNode {
         if (!closed) {
             // Without a limit: two nodes must never write to the same journal.
             shutDown().join();
-            open(name, new Configuration());
+            open(name, options(new Configuration()));
         }
     }
 
