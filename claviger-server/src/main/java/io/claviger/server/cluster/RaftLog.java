@@ -519,4 +519,9 @@ final class RaftLog implements ReplicatedLog, Moves.Network {
         pending.failAll(new RejectedExecutionException("the log is closed"));
         slow.shutdown();
     }
+
+    /** Returns whether the work on files has ended too. On a slow disk, it can outlast {@link #close}. */
+    boolean hasEnded() {
+        return slow.isTerminated();
+    }
 }

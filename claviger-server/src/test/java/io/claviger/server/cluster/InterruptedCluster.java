@@ -114,6 +114,12 @@ final class InterruptedCluster implements AutoCloseable {
         }
     }
 
+    /** No thread may use the files afterwards, as after the end of a process. */
+    private static void stop(TestNode node) throws Exception {
+        node.stop();
+        await("the end of " + node.member.node(), node.log()::hasEnded);
+    }
+
     /** Tries to write a new record. */
     private boolean write(int bytes) {
         String key = "key-" + attempts;
@@ -197,7 +203,7 @@ final class InterruptedCluster implements AutoCloseable {
 
     /** Lets b need the snapshot of a. After an unplanned election, b can catch up at c instead, without reaching the step. */
     private void beginTransfer(TestNode held, SnapshotStep step) throws Exception {
-        b.stop();
+        stop(b);
         long stored = b.log().nodes().get(1).entry();
         writeUntil("a short journal", () -> a.log().firstEntry() > stored + 2);
         lead(a);
@@ -293,7 +299,7 @@ final class InterruptedCluster implements AutoCloseable {
         await("the end of the loading", () -> !node.failures.isEmpty() || Arrays.equals(node.state(), c.state()));
         if (!node.failures.isEmpty()) {
             assertThat(node.failures).allMatch(failure -> failure.toString().contains("cannot be loaded"));
-            node.stop();
+            stop(node);
             node.failures.clear();
             open(node).resume(TestNode.GROUP);
         }
@@ -343,7 +349,7 @@ final class InterruptedCluster implements AutoCloseable {
         });
         node.disk.repair();
         letGo.run();
-        node.stop();
+        stop(node);
         writeForAWhile();
         released.complete(null);
         node.failures.clear();
@@ -378,7 +384,7 @@ final class InterruptedCluster implements AutoCloseable {
         }
         assertThat(all).flatMap(node -> node.failures).isEmpty();
         for (TestNode node : List.of(b, c, a)) {
-            node.stop();
+            stop(node);
             open(node).resume(TestNode.GROUP);
         }
         awaitEqualStates();

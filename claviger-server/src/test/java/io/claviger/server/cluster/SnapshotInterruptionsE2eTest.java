@@ -88,6 +88,7 @@ class SnapshotInterruptionsE2eTest {
             cluster.verify();
         } catch (Exception | AssertionError failed) {
             problem = cell.name() + ": " + failed;
+            failed.printStackTrace(System.out);
         }
         System.out.println(problem.isEmpty() ? cell.name() + ": passed" : problem);
         return problem;
