@@ -72,7 +72,7 @@ final class Database implements AutoCloseable {
 
     /** Opens or borrows a connection. Blocks. */
     static Database open(Settings settings) throws SQLException {
-        Connection connection = settings.source().open(settings.connectTimeout());
+        Connection connection = settings.source().open(settings.schema(), settings.connectTimeout());
         try {
             return new Database(connection, settings.schema());
         } catch (SQLException | RuntimeException failed) {

@@ -9,9 +9,9 @@ import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -29,6 +29,13 @@ import org.postgresql.jdbcurlresolver.PgPassParser;
  */
 final class UrlSource implements ConnectionSource {
     private static final Duration MAX_HEAD_START = Duration.ofSeconds(2);
+
+    /** Asks whether the connection is read-only, and whether the server is a physical or a logical replica. */
+    private static final String IS_REPLICA = """
+            SELECT current_setting('transaction_read_only')::boolean, pg_is_in_recovery() OR EXISTS (
+                SELECT FROM pg_subscription s JOIN pg_subscription_rel ON srsubid = s.oid
+                JOIN pg_class c ON c.oid = srrelid JOIN pg_namespace n ON n.oid = relnamespace
+                WHERE subenabled AND relname = 'claim' AND nspname = ?)""";
 
     /** A host, and its {@code hostaddr} or an empty text. */
     private record Host(ServerAddress name, String address) {
@@ -67,7 +74,7 @@ final class UrlSource implements ConnectionSource {
     }
 
     @Override
-    public Connection open(Duration timeout) throws SQLException {
+    public Connection open(String schema, Duration timeout) throws SQLException {
         try {
             passwordFile.ifPresent(file -> password = PasswordFile.read(file));
         } catch (IllegalArgumentException beingReplaced) {
@@ -84,7 +91,7 @@ final class UrlSource implements ConnectionSource {
             Connection opened = HostRace.open(addresses, headStart, patience, address -> {
                 boolean usual = host.address().isEmpty() && addresses.size() == 1;
                 Connection connection = connect(host.name(), usual ? "" : address, timeout);
-                return hosts.size() > 1 || addresses.size() > 1 ? writable(connection) : connection;
+                return hosts.size() > 1 || addresses.size() > 1 ? writable(connection, schema) : connection;
             });
             preferred = host;
             return opened;
@@ -138,11 +145,11 @@ final class UrlSource implements ConnectionSource {
         return connection;
     }
 
-    private static Connection writable(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(
-                        "SELECT current_setting('transaction_read_only')::boolean, pg_is_in_recovery()")) {
-            if (row.next() && row.getBoolean(1)) {
+    private static Connection writable(Connection connection, String schema) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(IS_REPLICA)) {
+            statement.setString(1, schema);
+            ResultSet row = statement.executeQuery();
+            if (row.next() && (row.getBoolean(1) || row.getBoolean(2))) {
                 throw new Failures.Known(
                         ConnectFailure.STANDBY, row.getBoolean(2) ? Failures.STANDBY : Failures.READ_ONLY);
             }

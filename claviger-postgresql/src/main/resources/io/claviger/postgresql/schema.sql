@@ -12,7 +12,8 @@
 --   3. A call never waits for the row of another session.
 --   4. A call commits before it answers, so no gate ever waits for a client.
 --   5. A call never waits for a table. It would deadlock with a restore, and PostgreSQL might cancel the restore.
--- No object that is new in version 2 depends on an older one, so pg_restore --clean can load a dump of version 1.
+-- No view or function that is new in version 2 depends on an older object, so
+-- pg_restore --clean can load a dump of version 1.
 -- Names, keys and labels are UTF-8 in bytea, because text cannot contain U+0000. Durations are nanoseconds.
 
 DO $install$
@@ -39,18 +40,20 @@ complete := installed = 2
             claim_session_idx, record_pkey, record_until_idx, live, locks, runs}'::text[]) name
         WHERE to_regclass($$"claviger".$$ || name) IS NULL)
     AND NOT EXISTS (SELECT FROM unnest('{
-            clock, later, nanos, gate, enter, next_number, wake, announce, expire, finish, settle, is_due, state_of,
-            lineage, address, has_moved, note_origin, is_recovered, check_loaded, recover, restored, resume, repeated,
-            acquire, change, write, open_session, exchange, sweep, unlock, begin_safely, commit_exchange,
-            commit_resume, commit_open, commit_sweep, commit_unlock, readable, field, list_runs, schema_version,
-            holders, records, list_claims, list_sessions, status}'::text[]) name
+            clock, later, nanos, gate, enter, slack, next_number, wake, announce, expire, finish, settle,
+            is_due, state_of, lineage, address, has_moved, note_origin, note_address, forget_origin,
+            is_recovered, check_loaded, recover, restored, resume, repeated, acquire, change, write,
+            open_session, exchange, sweep, unlock, begin_safely, commit_exchange, commit_resume, commit_open,
+            commit_sweep, commit_unlock, readable, field, list_runs, schema_version, holders, records,
+            list_claims, list_sessions, status}'::text[]) name
         WHERE to_regproc($$"claviger".$$ || name) IS NULL)
     AND NOT EXISTS (SELECT FROM pg_proc
         WHERE oid = to_regproc($$"claviger".exchange$$) AND proacl IS NULL AND pg_has_role(proowner, 'USAGE'));
 -- At a higher isolation level, the row of a concurrent installation would seem to be missing.
 IF complete AND current_setting('transaction_isolation') = 'read committed'
    AND has_table_privilege(to_regclass($$"claviger".setting$$), 'INSERT') THEN
-    complete := (SELECT count(*) = 1 FROM "claviger".setting);
+    complete := (SELECT count(*) = 1 FROM "claviger".setting)
+        AND EXISTS (SELECT FROM pg_trigger WHERE tgfoid = to_regproc($$"claviger".forget_origin$$));
 END IF;
 IF complete OR installed > 2 THEN
     RAISE NOTICE 'Claviger''s schema is already installed, in version %. Nothing was changed', installed;
@@ -91,17 +94,22 @@ CREATE TABLE IF NOT EXISTS setting (
     tables        oid,                              -- changes when a dump is restored
     lineage       text                              -- changes when a standby is promoted, or the data is copied
 );
-ALTER TABLE setting REPLICA IDENTITY FULL, DROP CONSTRAINT IF EXISTS setting_pkey;
+ALTER TABLE setting REPLICA IDENTITY FULL, SET (vacuum_truncate = off);
+-- A logical replica needs the key of version 1 for as long as its publisher has it.
+IF NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = 'setting'::regclass) THEN
+    ALTER TABLE setting DROP CONSTRAINT IF EXISTS setting_pkey;
+END IF;
 
 -- Has one row, which describes itself. A copy of the row has another xmin, or is in another file.
 CREATE TABLE IF NOT EXISTS origin (
     writer    text,                                 -- the xmin of this row
-    file      text NOT NULL,                        -- the path of this table, which includes the database
+    file      text NOT NULL,                        -- the path of this table, which includes the id of the database
+    database  name NOT NULL,                        -- changes when a copy is renamed to replace the original
     claims    oid NOT NULL,                         -- the table claim
     ended     bigint NOT NULL,                      -- sessions up to this id have ended, even if their rows return
     addresses text[]                                -- at which clients have reached this server
 );
-ALTER TABLE origin REPLICA IDENTITY FULL;
+ALTER TABLE origin REPLICA IDENTITY FULL, SET (vacuum_truncate = off);
 
 IF to_regtype('reply') IS NULL THEN
     CREATE TYPE reply AS (seq bigint, answer text, key uuid, number bigint);
@@ -157,6 +165,7 @@ CREATE TABLE IF NOT EXISTS record (
     version bigint NOT NULL,
     until   timestamptz
 );
+ALTER TABLE record SET (vacuum_truncate = off);
 
 -- A restore that could not drop a table leaves it without its key, and with rows twice.
 IF to_regclass('session_pkey') IS NULL THEN
@@ -219,22 +228,23 @@ BEGIN
     RETURN gates;
 END $$;
 
--- Returns the next number, greater than the argument. The counter is never used while it is over 50 ms behind the clock
+CREATE OR REPLACE FUNCTION slack() RETURNS int LANGUAGE sql IMMUTABLE AS $$ SELECT 50000 $$;
+
+-- Returns the next number, greater than the argument. The counter is never used while it is over slack() behind the clock
 -- in microseconds. So numbers grow whenever and however a restore sets it back (P1).
 CREATE OR REPLACE FUNCTION next_number(above bigint DEFAULT 0) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
-    slack CONSTANT int := 50000;
     micros bigint := date_part('epoch', clock_timestamp()) * 1000000;
     n bigint := nextval('counter');
 BEGIN
     IF micros > 7.9e15 THEN
         micros := 0; -- A clock after the year 2219 must not use up the numbers.
     END IF;
-    WHILE n <= greatest(above, micros - slack) LOOP
+    WHILE n <= greatest(above, micros - slack()) LOOP
         BEGIN
             PERFORM pg_advisory_xact_lock('claim'::regclass::oid::int, -3);
-            IF nextval('counter') <= greatest(above, micros - slack) THEN
-                PERFORM setval('counter', greatest(above + slack, micros));
+            IF nextval('counter') <= greatest(above, micros - slack()) THEN
+                PERFORM setval('counter', greatest(above + slack(), micros));
             END IF;
             -- The rollback of this block frees the gate, and keeps the counter.
             RAISE SQLSTATE 'CV000';
@@ -369,16 +379,34 @@ END $$;
 CREATE OR REPLACE FUNCTION note_origin(last_ended bigint, known text[]) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     DELETE FROM origin;
-    INSERT INTO origin VALUES (NULL, pg_relation_filepath('origin'), 'claim'::regclass, last_ended,
+    INSERT INTO origin VALUES (NULL, pg_relation_filepath('origin'), current_database(), 'claim'::regclass, last_ended,
                                (address() || array_remove(known, address()))[:32]);
     UPDATE origin SET writer = xmin::text;
+END $$;
+
+CREATE OR REPLACE FUNCTION note_address() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    IF EXISTS (SELECT FROM origin WHERE address() = ANY (addresses)) THEN
+        RETURN;
+    ELSIF pg_try_advisory_xact_lock('claim'::regclass::oid::int, -1) THEN
+        UPDATE origin SET addresses = (address() || addresses)[:32], writer = NULL WHERE writer = xmin::text;
+        UPDATE origin SET writer = xmin::text WHERE writer IS NULL;
+    END IF;
+END $$;
+
+-- A restore of single tables may leave origin alone. The file of claim is no sign, because VACUUM FULL changes it too.
+CREATE OR REPLACE FUNCTION forget_origin() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    DELETE FROM origin;
+    RETURN NULL;
 END $$;
 
 -- Returns whether the tables are where recover() has last seen them.
 CREATE OR REPLACE FUNCTION is_recovered() RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
     RETURN (SELECT count(*) = 1 AND bool_and(s.started = pg_postmaster_start_time() AND s.tables = 'session'::regclass
-                AND o.writer = o.xmin::text AND o.file = pg_relation_filepath(o.tableoid) AND o.claims = 'claim'::regclass)
+                AND o.writer = o.xmin::text AND o.file = pg_relation_filepath(o.tableoid) AND o.claims = 'claim'::regclass
+                AND o.database = current_database() AND s.version >= 2)
             FROM setting s, origin o) IS TRUE;
 END $$;
 
@@ -405,7 +433,7 @@ DECLARE
     restored boolean;
     promoted boolean;
 BEGIN
-    LOCK session, claim, record, origin, setting IN ACCESS SHARE MODE NOWAIT;
+    LOCK session, claim, origin, setting IN ACCESS SHARE MODE NOWAIT;
     FOR attempt IN 1..2 LOOP
         IF is_recovered() THEN
             t := clock();
@@ -417,10 +445,10 @@ BEGIN
     -- A restore must not add a row between the decision and the new rows.
     LOCK origin, setting IN SHARE ROW EXCLUSIVE MODE;
     t := clock();
-    SELECT * INTO o FROM origin WHERE writer = xmin::text AND claims = 'claim'::regclass;
+    SELECT * INTO o FROM origin WHERE writer = xmin::text AND claims = 'claim'::regclass AND database = current_database();
     SELECT 2, 1, coalesce(max(nullif(pause, usual)), usual), coalesce(max(longest_ttl), '0'), max(paused_until),
            max(started), NULL, max(lineage) INTO s FROM setting;
-    restored := o.ended IS NULL OR (SELECT count(*) FROM setting, origin) <> 1
+    restored := o.ended IS NULL OR (SELECT count(*) FROM setting, origin) <> 1 OR (SELECT min(version) FROM setting) < 2
         OR EXISTS (SELECT FROM unnest('{1, 2, 4}'::int[]) part
                    WHERE split_part(s.lineage, '/', part) IS DISTINCT FROM split_part(lineage(), '/', part));
     promoted := s.lineage <> lineage() OR (s.started <> pg_postmaster_start_time() AND has_moved(o.addresses));
@@ -428,6 +456,7 @@ BEGIN
         -- Confirmed grants and releases may be missing. Begin without sessions, when all holders have stopped (P3).
         s.paused_until := greatest(s.paused_until, t + coalesce(nullif(s.pause, '0'), usual), t + s.longest_ttl,
                                    later(t, (SELECT max(ttl) FROM session)));
+        LOCK record IN ACCESS SHARE MODE NOWAIT;
         -- Logical replication leaves the counter out, and this host's clock may be behind.
         o.ended := next_number(greatest(0, (SELECT max(id) FROM session), (SELECT max(greatest(place, token)) FROM claim),
                                         CASE WHEN restored THEN (SELECT max(version) FROM record) END));
@@ -560,6 +589,7 @@ CREATE OR REPLACE FUNCTION write(q command, s session, t timestamptz) RETURNS re
 DECLARE
     v bigint;
 BEGIN
+    LOCK record IN ACCESS SHARE MODE NOWAIT;
     IF length(q.record) NOT BETWEEN 1 AND 2048 THEN
         -- An entry of a B-tree index has at most 2,704 bytes.
         RETURN (q.seq, 'INVALID_RECORD_KEY'::text, q.key, v);
@@ -596,14 +626,13 @@ BEGIN
     -- A commit waits for a synchronous standby even after its client has gone. This gate admits one such process (P8).
     PERFORM pg_advisory_xact_lock('claim'::regclass::oid::int, -1);
     paused := recover();
+    PERFORM check_loaded();
     IF paused IS NOT NULL THEN
         RETURN -ceil(extract(epoch FROM paused));
     END IF;
     -- A promoted standby may lack this session, but it knows that earlier ones were as long (P3).
     UPDATE setting SET longest_ttl = ttl / 1000 * interval '1 microsecond' WHERE nanos(longest_ttl) < ttl / 1000 * 1000;
-    UPDATE origin SET addresses = (address() || addresses)[:32], writer = NULL
-    WHERE (address() = ANY (addresses)) IS NOT TRUE AND writer = xmin::text;
-    UPDATE origin SET writer = xmin::text WHERE writer IS NULL;
+    PERFORM note_address();
     n := next_number((SELECT max(ended) FROM origin));
     INSERT INTO session (id, secret, ttl, since, until, started, tables, label, listens)
     VALUES (n, secret, ttl, clock(), later(clock(), ttl), pg_postmaster_start_time(), 'session'::regclass, label,
@@ -636,24 +665,26 @@ DECLARE
     shared boolean;
     t timestamptz;
 BEGIN
-    LOCK session, claim, record, origin IN ACCESS SHARE MODE NOWAIT;
+    LOCK session, claim, origin IN ACCESS SHARE MODE NOWAIT;
     IF purpose = 'heartbeat' THEN
-        PERFORM recover();
+        PERFORM recover(), note_address();
     END IF;
     FOR attempt IN 1..2 LOOP
-        SELECT ended INTO n FROM origin
-        WHERE writer = xmin::text AND file = pg_relation_filepath(tableoid) AND claims = 'claim'::regclass;
         IF writes THEN
             -- Waits for an earlier call of this client whose connection has broken.
             UPDATE session SET attachment = my_attachment, prior_seq = last_seq,
                                last_seq = greatest(last_seq, (batch[cardinality(batch)]).seq)
             WHERE id = me AND secret = my_secret AND attachment <= my_attachment
-              AND started = pg_postmaster_start_time() AND tables = tableoid AND me > n
+              AND started = pg_postmaster_start_time() AND tables = tableoid
+              AND EXISTS (SELECT FROM origin o WHERE me > ended AND writer = o.xmin::text AND database = current_database()
+                          AND file = pg_relation_filepath(o.tableoid) AND claims = 'claim'::regclass)
             RETURNING * INTO s;
         ELSE
             SELECT * INTO s FROM session
             WHERE id = me AND secret = my_secret AND attachment <= my_attachment
-              AND started = pg_postmaster_start_time() AND tables = tableoid AND me > n;
+              AND started = pg_postmaster_start_time() AND tables = tableoid
+              AND EXISTS (SELECT FROM origin o WHERE me > ended AND writer = o.xmin::text AND database = current_database()
+                          AND file = pg_relation_filepath(o.tableoid) AND claims = 'claim'::regclass);
         END IF;
         EXIT WHEN FOUND;
         PERFORM recover();
@@ -707,7 +738,10 @@ BEGIN
             r := repeated(q, s, t);
         ELSIF q.op = 'acquire' THEN
             l := sha256(q.name);
-            n := next_number();
+            n := nextval('counter');
+            IF n <= date_part('epoch', clock_timestamp()) * 1000000 - slack() THEN
+                n := next_number();
+            END IF;
             INSERT INTO claim (key, lock, place, name, capacity, permits, session, lease, automatic, minimum, since,
                                actor, label, token, until, kept_until)
             SELECT q.key, l, n, q.name, q.capacity, q.permits, me, q.lease, q.automatic, q.minimum, t,
@@ -788,6 +822,7 @@ BEGIN
     IF recover() IS NOT NULL OR NOT pg_try_advisory_xact_lock('claim'::regclass::oid::int, -2) THEN
         RETURN false;
     END IF;
+    LOCK record IN ACCESS SHARE MODE NOWAIT;
     due := ARRAY(SELECT DISTINCT c.lock FROM claim c LEFT JOIN session s ON s.id = c.session
                  WHERE least(c.until, s.until) < t OR (c.session IS NOT NULL AND s.id IS NULL) LIMIT 100);
     PERFORM enter(due, '{}');
@@ -961,6 +996,7 @@ BEGIN
         EXCEPTION WHEN data_exception THEN
             CONTINUE;
         END;
+        CONTINUE WHEN key = ' '; -- The summary of a job.
         CONTINUE WHEN field(form, 'format') IS DISTINCT FROM '1' OR num_nulls(job, state, attempts, started, token) > 0;
         IF state = 'running' AND NOT EXISTS (SELECT FROM holders(decode(path[1], 'escape')) h
                                              WHERE h.token = list_runs.token AND NOT h.kept) THEN
@@ -1053,7 +1089,7 @@ $$;
 -- ---------------------------------------------------------------------------------------------- rights and first rows
 
 FOREACH routine IN ARRAY '{open_session, exchange, holders, records, sweep, unlock, schema_version, list_claims,
-                           list_sessions, list_runs, status, recover, restored, resume}'::text[] LOOP
+                           list_sessions, list_runs, status, recover, restored, resume, forget_origin}'::text[] LOOP
     EXECUTE format('ALTER FUNCTION %I SECURITY %s SET search_path FROM CURRENT SET lock_timeout = 2000 SET jit = off',
                    routine, CASE WHEN routine IN ('unlock', 'restored') THEN 'INVOKER' ELSE 'DEFINER' END);
 END LOOP;
@@ -1081,16 +1117,21 @@ IF to_regrole('pg_database_owner') IS NOT NULL THEN
     GRANT SELECT ON counter, setting, origin, session, claim, record TO pg_database_owner;
 END IF;
 
+-- This comes late, because it blocks the clients until the commit.
+IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'claim'::regclass AND tgname = 'truncated') THEN
+    CREATE TRIGGER truncated AFTER TRUNCATE ON claim EXECUTE FUNCTION forget_origin();
+END IF;
+
 -- Notes where the tables are now, so that even the first failover is noticed.
 IF fresh THEN
-    INSERT INTO setting (version, oldest_client, started, tables)
-    VALUES (2, 1, pg_postmaster_start_time(), 'session'::regclass);
+    INSERT INTO setting (version, oldest_client, started, tables, lineage)
+    VALUES (2, 1, pg_postmaster_start_time(), 'session'::regclass, lineage());
 END IF;
 IF fresh OR installed = 1 THEN
-    UPDATE setting SET lineage = lineage() WHERE started = pg_postmaster_start_time() AND tables = 'session'::regclass;
-    UPDATE setting SET version = 2;
+    -- Version 1 overlooks a copy from a template. Without a start, recover() compares the lineage.
+    UPDATE setting SET version = 2, started = CASE WHEN lineage = lineage() THEN started END;
     PERFORM note_origin(0, '{}');
-    -- Version 1 has not noted its addresses. They are unknown until the next session.
+    -- Version 1 has not noted its addresses. They are unknown until the next heartbeat.
     UPDATE origin SET addresses = NULL WHERE NOT fresh;
 END IF;
 BEGIN

@@ -94,6 +94,16 @@ class RestoreTest {
                         "a snapshot that a running client notices",
                         new Way(this::snapshot, () -> whileDown(PUT_BACK), false)));
         Stream<Named<Way>> more = Stream.of(
+                way(
+                        "--data-only of single tables",
+                        DUMP,
+                        "sql shop -c 'TRUNCATE claviger.claim, claviger.session'; pg_restore -a -t claim -t session -d shop dump"),
+                way(
+                        "a copy that was inspected long before it is renamed",
+                        DUMP + """
+                        ; createdb copy; pg_restore -d copy dump
+                        sql copy -c 'CALL claviger.commit_sweep()' -c 'UPDATE claviger.setting SET paused_until = NULL'""",
+                        DROP + "sql -c 'ALTER DATABASE copy RENAME TO shop'"),
                 way("--single-transaction", DUMP, "pg_restore --clean -1 -d shop dump"),
                 way("--jobs", DUMP, "pg_restore --clean --jobs 4 -d shop dump"),
                 way("--create", DUMP, DROP + "pg_restore --create -d postgres dump"),
@@ -183,8 +193,12 @@ class RestoreTest {
                 until [ "$(sql shop -c "SELECT bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel")" = t ]; do
                   [ $SECONDS -lt 120 ]; sleep 0.2
                 done
-                sql shop -c 'CALL claviger.commit_sweep()' || true
-                sql shop -c 'DROP SUBSCRIPTION copy'""".formatted(server.folder(), url()))).contains("is a logical replica");
+                sql shop -c 'CALL claviger.commit_sweep()' || true""".formatted(server.folder(), url()))).contains("is a logical replica");
+        TestServer.config(url().replace("@", "@127.0.0.1:" + replica.port() + ","), "claviger")
+                .build()
+                .connect()
+                .close();
+        replica.shell("sql shop -c 'DROP SUBSCRIPTION copy'");
     }
 
     private void upgrade(TestServer newest) {
@@ -262,6 +276,15 @@ class RestoreTest {
                 .acquireAsync()
                 .thenCompose(lease ->
                         lease.releaseAsync().thenApply(released -> lease.token().value()));
+    }
+
+    @Test
+    void P3_anUpgradeNoticesThatVersion1WasCopiedFromATemplate() throws IOException {
+        Files.writeString(server.folder().resolve("first.sql"), TestServer.firstVersion("claviger"));
+        assertThat(
+                        server.shell(
+                                "createdb first; sql first -f first.sql; createdb -T first second; sql second -f schema.sql -c 'SELECT claviger.recover()'"))
+                .isEqualTo("00:00:30");
     }
 
     @Test

@@ -39,6 +39,7 @@ class SchemaTest {
             server.sql("SET ROLE worker; " + PostgresSchema.sql("upgraded") + TestServer.firstVersion("upgraded"));
 
             held.renew();
+            assertThat(server.sql("SELECT addresses FROM upgraded.origin")).contains(":" + server.port());
             assertThat(next).isNotDone();
             held.release();
             assertThat(next.get().token()).isGreaterThan(held.token());
@@ -124,7 +125,10 @@ class SchemaTest {
             server.sql("VACUUM (FULL, FREEZE) %1$s.origin, %1$s.setting, %1$s.session, %1$s.claim".formatted(schema));
             server.sql("SELECT setval('%s.counter', %d)"
                     .formatted(schema, held.token().value() - 100_000));
-            held.renew();
+            try (Connection maintenance = server.connect()) {
+                TestServer.sql(maintenance, "BEGIN; LOCK " + schema + ".record");
+                held.renew();
+            }
             assertThat(client.lock("b").acquire().token()).isGreaterThan(held.token());
         }
     }
