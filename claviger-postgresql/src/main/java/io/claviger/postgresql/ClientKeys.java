@@ -27,6 +27,7 @@ import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.PasswordCallback;
 import org.postgresql.ssl.LazyKeyManager;
 import org.postgresql.ssl.PKCS12KeyManager;
+import org.postgresql.util.ObjectFactory;
 
 /** Reads the files of {@code sslcert} and {@code sslkey}. The driver reads keys in DER and PKCS #12, but not in PEM. */
 final class ClientKeys {
@@ -51,7 +52,7 @@ final class ClientKeys {
         String key = settings.getProperty("sslkey", LibpqSslFactory.driversFile("postgresql.pk8"));
         Path certificate = Path.of(settings.getProperty("sslcert", LibpqSslFactory.driversFile("postgresql.crt")));
         char[] password = settings.getProperty("sslpassword", "").toCharArray();
-        CallbackHandler asked = callbacks -> ((PasswordCallback) callbacks[0]).setPassword(password);
+        CallbackHandler asked = passwordSource(settings, password);
         if (isStore(key)) {
             return new KeyManager[] {new PKCS12KeyManager(key, asked)};
         } else if (key.isEmpty() || (!settings.containsKey("sslcert") && !Files.exists(certificate))) {
@@ -65,6 +66,17 @@ final class ClientKeys {
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(store, new char[0]);
         return keys.getKeyManagers();
+    }
+
+    private static CallbackHandler passwordSource(Properties settings, char[] password) throws SQLException {
+        String plugIn = settings.getProperty("sslpasswordcallback");
+        try {
+            return plugIn == null
+                    ? callbacks -> ((PasswordCallback) callbacks[0]).setPassword(password)
+                    : ObjectFactory.instantiate(CallbackHandler.class, plugIn, settings, false, null);
+        } catch (ReflectiveOperationException unusable) {
+            throw new SQLException("the class of sslpasswordcallback cannot be used", unusable);
+        }
     }
 
     private static PrivateKey pemKey(Path file, X509Certificate certificate, char[] password)

@@ -52,7 +52,7 @@ final class LibpqDefaults {
         options.replaceAll((name, variable) -> environment.getOrDefault(variable, ""));
         String mode = environment.getOrDefault("PGSSLMODE", "");
         boolean requires = "true".equals(given.get("ssl"))
-                ? List.of("disable", "allow", "prefer").contains(mode)
+                ? LibpqTls.allowsPlainText(mode)
                 : mode.isEmpty() && environment.getOrDefault("PGREQUIRESSL", "").startsWith("1");
         if (requires) {
             options.put("sslmode", "require");
@@ -66,7 +66,7 @@ final class LibpqDefaults {
      * @throws IllegalArgumentException if the service may choose the server or the database. Hosts can have different files of services, and
      *     older clients ignore them, so the same URL would lead to different locks
      */
-    static Map<String, String> ofService(Map<String, String> given, Map<String, String> environment) {
+    static Map<String, String> ofService(Map<String, String> given, boolean hasPort, Map<String, String> environment) {
         String name = given.get("service");
         if (name == null) {
             return Map.of();
@@ -74,6 +74,12 @@ final class LibpqDefaults {
         Optional<Map<String, String>> found = find(name, environment);
         Map<String, String> options = new HashMap<>(found.orElse(Map.of("host", "", "dbname", "")));
         options.keySet().removeAll(given.keySet());
+        if (hasPort) {
+            options.remove("port");
+        }
+        if ("true".equals(given.get("ssl"))) {
+            options.remove("sslmode");
+        }
         options.remove("port", environment.getOrDefault("PGPORT", "5432"));
         options.remove("hostaddr", given.getOrDefault("host", ""));
         if (given.containsKey("dbname") || environment.containsKey("PGDATABASE")) {

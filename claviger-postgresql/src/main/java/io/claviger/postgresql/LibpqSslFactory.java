@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
 import javax.net.ssl.CertPathTrustManagerParameters;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -45,7 +46,15 @@ public final class LibpqSslFactory extends WrappedFactory {
         minRank = LibpqTls.rank(settings.getProperty(LibpqTls.MIN_VERSION, "TLSv1.2"));
         maxRank = LibpqTls.rank(settings.getProperty(LibpqTls.MAX_VERSION, "TLSv1.3"));
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(ClientKeys.of(settings), trust(settings), null);
+        KeyManager[] keys = {};
+        try {
+            keys = ClientKeys.of(settings);
+        } catch (BadSecurityFileException unusable) {
+            if (!settings.containsKey(LibpqTls.OPTIONAL_KEY)) {
+                throw unusable;
+            }
+        }
+        context.init(keys, trust(settings), null);
         factory = context.getSocketFactory();
     }
 

@@ -17,18 +17,28 @@ record LibpqTls(Optional<String> home) {
     static final String MIN_VERSION = "ssl_min_protocol_version";
     static final String MAX_VERSION = "ssl_max_protocol_version";
 
+    /** Marks a key that no setting has named. It may be meant for another server, so it is left out if it cannot be read. */
+    static final String OPTIONAL_KEY = "claviger.optionalKey";
+
     private static final List<String> VERSIONS = List.of("tlsv1", "tlsv1.1", "tlsv1.2", "tlsv1.3");
 
     /** The options that the driver does not know. */
     private static final List<String> OWN_CHECKS = List.of("sslcrl", "sslcrldir", MIN_VERSION, MAX_VERSION);
 
-    /** @throws IllegalArgumentException if a check of TLS is invalid, or would have no effect */
+    /**
+     * Removes the checks of TLS that always hold.
+     *
+     * @throws IllegalArgumentException if a check is invalid, or would have no effect
+     */
     static void check(Map<String, String> settings) {
         for (String name : List.of(MIN_VERSION, MAX_VERSION)) {
             if (rank(settings.getOrDefault(name, "TLSv1")) < 0) {
                 throw PostgresUrl.invalid(name + " or its variable is invalid. Use TLSv1.2 or TLSv1.3");
             }
         }
+        // Java keeps these limits anyway.
+        settings.remove(MAX_VERSION, "TLSv1.3");
+        settings.computeIfPresent(MIN_VERSION, (name, version) -> rank(version) < rank("TLSv1.3") ? null : version);
         for (String name : OWN_CHECKS) {
             if (settings.containsKey(name) && settings.containsKey("sslfactory")) {
                 throw PostgresUrl.invalid(
@@ -38,6 +48,10 @@ record LibpqTls(Optional<String> home) {
         if (!List.of("allow", "disable", "require").contains(settings.getOrDefault("sslcertmode", "allow"))) {
             throw PostgresUrl.invalid("sslcertmode or its variable is invalid. Use allow, disable or require");
         }
+    }
+
+    static boolean allowsPlainText(String mode) {
+        return List.of("disable", "allow", "prefer").contains(mode);
     }
 
     /** Returns the position of a version of TLS among all versions; -1 if it is unknown. */
@@ -76,9 +90,17 @@ record LibpqTls(Optional<String> home) {
         }
         String certificate = settings.getProperty("sslcert", folder + "postgresql.crt");
         if (new File(certificate).exists()) {
-            Stream.of("postgresql.pk8", "postgresql.key").forEach(key -> useDefault(settings, "sslkey", folder + key));
-            if (settings.containsKey("sslkey")) {
+            if (!settings.containsKey("sslkey")) {
+                settings.put(OPTIONAL_KEY, "");
+                Stream.of("postgresql.pk8", "postgresql.key")
+                        .forEach(key -> useDefault(settings, "sslkey", folder + key));
+            }
+            if (new File(settings.getProperty("sslkey", "")).exists()) {
                 settings.put("sslcert", certificate);
+            } else if (allowsPlainText(settings.getProperty("sslmode", "prefer"))) {
+                // libpq would even go on without TLS.
+                settings.remove("sslcert");
+                settings.remove("sslkey");
             }
         } else if (settings.remove("sslcert") != null && !ClientKeys.isStore(settings.getProperty("sslkey", ""))) {
             // libpq goes on without a certificate.

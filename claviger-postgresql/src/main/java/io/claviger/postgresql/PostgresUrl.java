@@ -72,7 +72,7 @@ record PostgresUrl(
     private static final Pattern PLUG_IN = Pattern.compile(
             "(^|&)(socketFactory|sslfactory|sslhostnameverifier|sslpasswordcallback|authenticationPluginClassName)=");
 
-    private static final Pattern HOST_AND_PORT = Pattern.compile("(\\[.*]|[^:]*):([^:]*)");
+    private static final Pattern PORT = Pattern.compile(":(\\d+)(?=,|$)");
 
     static PostgresUrl parse(String text, Map<String, String> environment) {
         String url = StrayCharacters.remove(text);
@@ -90,11 +90,25 @@ record PostgresUrl(
         String[] placeAndQuery = QUERY.split(rest, 2);
         Map<String, String> values = new HashMap<>();
         readPlace(placeAndQuery[0], values);
+        String ports = PORT.matcher(values.getOrDefault("host", ""))
+                .results()
+                .map(port -> port.group(1))
+                .collect(Collectors.joining(","));
+        String written = values.getOrDefault("host", "");
         AddressOptions options = readQuery(placeAndQuery.length == 1 ? "" : placeAndQuery[1], jdbc, values);
         if (!jdbc) {
+            boolean otherHost = !written.equals(values.get("host"));
+            boolean contradicts = values.containsKey("port")
+                    ? !otherHost && !ports.equals(values.get("port"))
+                    : otherHost && !ports.equals("5432");
+            if (!ports.isEmpty() && contradicts) {
+                // libpq and older clients would choose different ports.
+                throw invalid("host= or port= contradicts the port behind the host. Name each only once");
+            }
             complete(values, "service", environment.getOrDefault("PGSERVICE", ""));
         }
-        LibpqDefaults.ofService(values, environment).forEach((name, value) -> complete(values, name, value));
+        LibpqDefaults.ofService(values, !ports.isEmpty(), environment)
+                .forEach((name, value) -> complete(values, name, value));
         if (!jdbc) {
             LibpqDefaults.ofVariables(values, environment).forEach((name, value) -> complete(values, name, value));
         } else if (values.containsKey("socketFactory")) {
@@ -129,16 +143,7 @@ record PostgresUrl(
         complete(values, "user", decode(userAndPassword[0]));
         complete(values, "password", userAndPassword.length == 1 ? "" : decode(userAndPassword[1]));
         String[] hostsAndDatabase = place.substring(at + 1).split("/", 2);
-        // As in libpq, these are two lists, and an option can replace either.
-        StringJoiner hosts = new StringJoiner(",");
-        StringJoiner ports = new StringJoiner(",");
-        for (String host : decode(hostsAndDatabase[0]).split(",", -1)) {
-            Matcher parts = HOST_AND_PORT.matcher(host);
-            hosts.add(parts.matches() ? parts.group(1) : host);
-            ports.add(parts.matches() ? parts.group(2) : "");
-        }
-        complete(values, "host", hosts.toString());
-        complete(values, "port", ports.toString());
+        complete(values, "host", decode(hostsAndDatabase[0]));
         complete(values, "dbname", hostsAndDatabase.length == 1 ? "" : decode(hostsAndDatabase[1]));
     }
 
@@ -167,6 +172,10 @@ record PostgresUrl(
                 throw invalid((maySpill ? "an option" : "the option " + StrayCharacters.quoted(name))
                         + " is unknown or has no value. There are " + String.join(", ", OPTIONS)
                         + ", and those of the JDBC driver. In a password, write & as %26 and ? as %3F");
+            }
+            if (!jdbc && pair.equals("ssl=true")) {
+                // In libpq, the later option wins.
+                values.computeIfPresent("sslmode", (key, mode) -> LibpqTls.allowsPlainText(mode) ? "require" : mode);
             }
             maySpill |= name.endsWith("password");
         }

@@ -33,12 +33,13 @@ class LikePsqlTest {
                 printf '%s\\n' '[ca]' default_ca=own '[own]' database=index default_md=sha256 default_crl_days=2 >ca.conf; touch index
                 ca() { openssl ca -config ca.conf -cert ca.crt -keyfile ca.key "$@"; }
                 ca -gencrl -out empty.crl; ca -revoke localhost.crt; ca -gencrl -out revoked.crl
-                mkdir -p {good,bad,revoked}/.postgresql lists clean
+                mkdir -p {good,bad,revoked,locked}/.postgresql lists clean
                 cp revoked.crl lists; cp empty.crl clean; openssl rehash lists clean
                 cp ca.crt good/.postgresql/root.crt; cp other.crt bad/.postgresql/root.crt
                 cp web.crt good/.postgresql/postgresql.crt; cp web.key good/.postgresql/postgresql.key
+                cp web.crt locked/.postgresql/postgresql.crt; cp secret.key locked/.postgresql/postgresql.key
                 cp ca.crt revoked/.postgresql/root.crt; cp revoked.crl revoked/.postgresql/root.crl
-                printf '%s\\n' '[strict]' sslmode=verify-ca "sslrootcert=$PWD/other.crt" >.pg_service.conf
+                printf '%s\\n' '[strict]' sslmode=verify-ca "sslrootcert=$PWD/other.crt" '[lax]' sslmode=disable >.pg_service.conf
                 cp localhost.key data/server.key; cp localhost.crt data/server.crt; cp ca.crt data
                 chown --reference data data/server.* data/ca.crt
                 printf '%s\\n' 'ssl = on' "ssl_ca_file = 'ca.crt'" "ssl_max_protocol_version = 'TLSv1.2'" >>data/postgresql.conf
@@ -83,6 +84,10 @@ class LikePsqlTest {
             plain@localhost | ''                                                | ''                                |
             plain@localhost | ''                                                | PGREQUIRESSL=1                    | pg_hba.conf
             plain@localhost | ssl=true                                          | PGSSLMODE=disable                 | pg_hba.conf
+            plain@localhost | ssl=true&sslrootcert=~/ca.crt                     | PGSERVICE=lax                     | pg_hba.conf
+            plain@localhost | sslmode=disable&ssl=true                          | ''                                | pg_hba.conf
+            test@localhost  | sslpassword=wrong                                 | HOME=~/locked                     |
+            test@localhost  | ''                                                | PGSSLCERT=~/web.crt               |
             web@localhost   | sslcert=~/web.crt&sslkey=~/web.key                | ''                                |
             web@localhost   | sslcert=~/web.crt                                 | PGSSLKEY=~/sec1.key               |
             web@localhost   | ''                                                | HOME=~/good                       |

@@ -29,8 +29,7 @@ class PostgresUrlTest {
             postgresql://app@db/shop?password=password=             | postgresql://app@db:5432/shop          | password=
             postgresql://app:password%3D@db/shop                    | postgresql://app@db:5432/shop          | password=
             postgresql://app@db/?target_session_attrs=any&dbname=x  | postgresql://app@db:5432/x             |
-            postgresql://app@db:1/shop?port=2                       | postgresql://app@db:2/shop             |
-            postgresql://app@db:1/shop?host=other                   | postgresql://app@other:1/shop          |
+            postgresql://app@db:1/shop?port=1                       | postgresql://app@db:1/shop             |
             jdbc:postgresql://db/shop?user=app&PGDBNAME=x           | postgresql://app@db:5432/x             |
             """)
     void readsTheFormsOfLibpqAndJdbc(String url, String shown, String password) {
@@ -52,6 +51,7 @@ class PostgresUrlTest {
     void takesWhatTheUrlLacksFromTheEnvironment() {
         Map<String, String> environment = Map.of("PGHOST", "h", "PGPORT", "7", "PGUSER", "u", "PGDATABASE", "d");
         assertThat(PostgresUrl.parse("postgresql://", environment)).hasToString("postgresql://u@h:7/d");
+        assertThat(PostgresUrl.parse("postgresql://a,b", environment)).hasToString("postgresql://u@a:7,b:7/d");
         assertThat(PostgresUrl.parse("postgresql://a@b:1/c", environment)).hasToString("postgresql://a@b:1/c");
     }
 
@@ -69,6 +69,8 @@ class PostgresUrlTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             postgresql://app:secret/shop                       | host or port
+            postgresql://app:secret@db:1/shop?port=2           | contradicts
+            postgresql://app:secret@db:1/shop?host=other       | contradicts
             postgresql://app:secret%@db/shop                   | %25
             postgresql://app:secret%00@db/shop                 | U+0000
             postgresql://app:1?secret=x@db/shop                | an option is unknown
@@ -107,6 +109,7 @@ class PostgresUrlTest {
             postgresql:///shop           | host=db             | host
             postgresql://app@db/shop     | port=6432           | port
             postgresql://app@db/shop     | hostaddr=127.0.0.2  | hostaddr
+            postgresql://app@db:1/shop   | port=6432           |
             postgresql://app@db/shop     | port=5432           |
             postgresql://app@db/shop     | dbname=other        |
             postgresql://app@db          | keepalives=1        |
