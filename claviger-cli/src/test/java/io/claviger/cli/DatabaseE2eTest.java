@@ -140,6 +140,7 @@ class DatabaseE2eTest {
         run(0, url.replace("postgresql:", "postgres:"), "run --once v7 migrate -- true");
         run(0, url, "run --once v7 migrate -- false");
         assertThat(run(0, url, "once ls")).contains("migrate", "succeeded");
+        run(0, url, "once forget migrate v7");
         run(0, url, "run --one-of a,b --grace 60s pool -- true");
     }
 
@@ -160,7 +161,9 @@ class DatabaseE2eTest {
     void thePauseAfterAFailOverIsExplainedAndAwaited() throws Exception {
         String url = install("paused", "--grant", "app");
         run(0, url, "kv put colour blue");
+        run(0, url, "run --once v7 migrate -- true");
         sql("UPDATE paused.setting SET paused_until = now() + '1 h'");
+        assertThat(run(0, url, "once ls")).contains("migrate");
         assertThat(run(0, url, "kv get colour")).contains("blue");
         assertThat(run(0, url, "kv list")).contains("colour");
         InJvm waiting = start(url, "hold --connect-timeout 2s nightly");

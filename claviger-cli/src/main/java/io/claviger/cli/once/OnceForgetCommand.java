@@ -49,6 +49,11 @@ final class OnceForgetCommand extends RunsCommand {
     }
 
     @Override
+    boolean onlyReads() {
+        return false;
+    }
+
+    @Override
     protected int run() {
         LockNames.check(List.of(job));
         if (scope.all == key.isPresent()) {

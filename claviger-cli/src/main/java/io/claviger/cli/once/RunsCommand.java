@@ -30,9 +30,16 @@ abstract class RunsCommand extends CliCommand {
         super(context);
     }
 
+    /** Returns whether the command changes no record. */
+    boolean onlyReads() {
+        return true;
+    }
+
     /** Connects, and returns the exit status of the work. */
     final int withRuns(ToIntFunction<JobRuns> work) {
-        try (LockClient client = context.opener().open(Connection.of(connection, name()))) {
+        Connection place = Connection.of(connection, name());
+        Connection.Opener opener = context.opener();
+        try (LockClient client = onlyReads() ? opener.openReader(place) : opener.open(place)) {
             try {
                 return work.applyAsInt(JobRuns.of(client));
             } catch (RejectedException refused) {
