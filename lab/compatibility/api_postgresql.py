@@ -1,5 +1,6 @@
 """Compares what the PostgreSQL client of a release gets from its own schema with what it gets from the new one."""
 from collections.abc import Iterator
+from pathlib import Path
 
 import api_commands
 import client
@@ -12,16 +13,16 @@ from releases import Release
 RIGHTS = "--grant", "app", "--grant-admin", "ops"
 # People read and change these with psql.
 COLUMNS = ("SELECT 'column ' || table_name || '.' || column_name || ' ' || data_type FROM information_schema.columns "
-           "WHERE table_schema = 'claviger' AND table_name IN ('locks', 'setting')")
+           "WHERE table_schema = 'claviger' AND table_name IN ('locks', 'runs', 'setting')")
 
 
 def url(server: Database, role: str) -> str:
     return server.url.replace("user=test", f"user={role}")
 
 
-def use_java(place: Place, release: Release, server: Database) -> set[str]:
+def use_java(place: Place, dist: Path, server: Database) -> set[str]:
     """Takes each kind of lock, with the rights of an application."""
-    java = client.shared(place, release.dist)
+    java = client.shared(place, dist)
     java("connect", url(server, "app") + "&label=java&session-ttl=600s")
     first = java.take("lock", lease=600, actor="a")
     java("renew", "lock")
@@ -41,14 +42,14 @@ def use_java(place: Place, release: Release, server: Database) -> set[str]:
     java("delete", "record")
     results["deleted"] = "record" not in java.records()
     java("close")
-    place.attempt_quickly(release.dist, "unlock", "--url", url(server, "ops"), "minimum", "--all", "--now").expect(0, "unlock")
+    place.attempt_quickly(dist, "unlock", "--url", url(server, "ops"), "minimum", "--all", "--now").expect(0, "unlock")
     return {f"Java, {title}: result {result}" for title, result in results.items()}
 
 
 def use(place: Place, release: Release, server: Database) -> set[str]:
     # Each job needs a JVM, so the Java client takes the plain locks.
     lines = [line for line in api_commands.script(release) if not line.startswith("run") or "--once" in line or "--one-of" in line]
-    return (api_commands.use(place, release.dist, url(server, "ops"), lines) | use_java(place, release, server)
+    return (api_commands.use(place, release.dist, url(server, "ops"), lines) | use_java(place, release.dist, server)
             | set(server.psql("--tuples-only", "--no-align", "--command", COLUMNS).splitlines()))
 
 
@@ -59,8 +60,11 @@ def breaks(place: Place, release: Release) -> Iterator[str]:
         server.psql("--command", "CREATE ROLE app LOGIN; CREATE ROLE ops LOGIN")
         server.install_schema(*RIGHTS, dist=release.dist)
         before, job = use(place, release, server), api_commands.Job(place, release, url(server, "ops"))
-        title = "old client, upgraded schema"
+        title = "new client, old schema"
         try:
+            java = {fact for fact in before if fact.startswith("Java, ")}
+            yield from lost(title, java, use_java(place, place.dist, server))
+            title = "old client, upgraded schema"
             server.install_schema(*RIGHTS)
             job.finish()
             yield from lost(title, before, use(place, release, server))
