@@ -15,25 +15,33 @@ import java.sql.Statement;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
- * A PostgreSQL server that can crash and fail over. The primary always has the same address. The servers are in the folders
- * {@code database-N}, and {@code lab/crash} ends them.
+ * A PostgreSQL server that can crash, fail over and be restored. The primary always has the same address. The servers are in the
+ * folders {@code database-N}, and {@code lab/crash} ends them.
  */
 final class CrashDatabase {
     private static final String SCRIPT = "lab/database";
+    private static final int CANCEL_MILLIS = 250;
 
     private final Path folder;
     private final InetSocketAddress address;
+    private final long pauseSeconds;
     private int primary;
 
     /** Starts the server, and installs the schema with this pause after a fail-over. */
     CrashDatabase(Path folder, long pauseSeconds) throws IOException, InterruptedException {
         this.folder = folder;
+        this.pauseSeconds = pauseSeconds;
         run(SCRIPT, "start", "postgresql", server(primary).toString());
         address = addressOf(primary);
         sql(address, PostgresSchema.sql());
-        sql(address, "UPDATE claviger.setting SET pause = '" + pauseSeconds + " s'");
+        setPause(pauseSeconds);
+    }
+
+    private void setPause(long seconds) throws IOException {
+        sql(address, "UPDATE claviger.setting SET pause = '" + seconds + " s'");
     }
 
     /** Returns the URL of the database at an address. Further options can follow with {@code &}. */
@@ -66,15 +74,18 @@ final class CrashDatabase {
         return "kill -9 of a process of the database";
     }
 
-    /** Starts a standby, and ends its replication. It lacks everything that is committed after this call. */
-    void makeStandby() throws IOException, InterruptedException {
+    private void startStandby() throws IOException, InterruptedException {
         Path standby = server(primary + 1);
         run("env", "PRIMARY=" + server(primary), SCRIPT, "start", "standby", standby.toString());
         // Its link leads to that of the primary, and Linux follows only 40 links in a row.
         Path programs = standby.resolve("bin").toRealPath();
         Files.delete(standby.resolve("bin"));
         Files.createSymbolicLink(standby.resolve("bin"), programs);
+    }
 
+    /** Starts a standby, and ends its replication. It lacks everything that is committed after this call. */
+    void makeStandby() throws IOException, InterruptedException {
+        startStandby();
         InetSocketAddress at = addressOf(primary + 1);
         sql(at, "ALTER SYSTEM SET primary_conninfo = ''");
         sql(at, "SELECT pg_reload_conf()");
@@ -93,6 +104,66 @@ final class CrashDatabase {
         run(SCRIPT, "restart", standby.toString());
         run(SCRIPT, "promote", standby.toString());
         run("rm", "-r", old.resolve("data").toString());
+    }
+
+    /** Starts a standby that confirms each commit, and turns the pause off. */
+    void makeSynchronousStandby() throws IOException, InterruptedException {
+        startStandby();
+        sql(address, "ALTER SYSTEM SET synchronous_standby_names = '*'");
+        sql(address, "SELECT pg_reload_conf()");
+        long end = limit();
+        while (sql(address, "SELECT pid FROM pg_stat_replication WHERE sync_state = 'sync'")
+                .isEmpty()) {
+            pauseBefore(end, "the standby does not become synchronous");
+        }
+        setPause(0);
+    }
+
+    /**
+     * Stops the synchronous standby for a while, and then fails over to it. Returns how many new sessions were waiting for it at the end.
+     *
+     * @param cancels whether the waits for the standby are cancelled, which makes their commits visible
+     */
+    int failOverAfterAbsence(int millis, boolean cancels) throws IOException, InterruptedException {
+        String waiting = " FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+        run(SCRIPT, "crash", server(primary + 1).toString());
+        for (int passed = 0; passed < millis; passed += CANCEL_MILLIS) {
+            if (cancels) {
+                sql(address, "SELECT count(pg_cancel_backend(pid))" + waiting);
+            }
+            Thread.sleep(CANCEL_MILLIS);
+        }
+        String opening = sql(address, "SELECT count(*)" + waiting + " AND query LIKE '%commit_open%'")
+                .orElseThrow();
+        failOver();
+        return Integer.parseInt(opening);
+    }
+
+    /** Turns the pause on again, after the new primary has granted a lock. */
+    void endSynchronousReplication() throws IOException {
+        setPause(pauseSeconds);
+    }
+
+    void dump() throws IOException, InterruptedException {
+        client("pg_dump", "--format=custom", "--file=" + folder.resolve("dump"));
+    }
+
+    /** Restores the dump under the running clients. */
+    void restore(String option) throws IOException, InterruptedException {
+        String dump = folder.resolve("dump").toString();
+        if (option.equals("--data-only")) {
+            sql(address, "SET search_path = claviger; TRUNCATE claim, origin, record, session, setting");
+            client("pg_restore", option, dump);
+        } else {
+            client("pg_restore", "--clean", option, dump);
+        }
+    }
+
+    private void client(String program, String... arguments) throws IOException, InterruptedException {
+        Stream<String> start = Stream.of(
+                server(primary).resolve("bin/" + program).toString(),
+                "--dbname=" + uri(address).substring("jdbc:".length()));
+        run(Stream.concat(start, Stream.of(arguments)).toArray(String[]::new));
     }
 
     private Path server(int number) {

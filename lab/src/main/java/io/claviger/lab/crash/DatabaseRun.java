@@ -43,7 +43,14 @@ public final class DatabaseRun {
         CUT,
         SILENCE,
         CRASH,
-        FAIL_OVER
+        FAIL_OVER,
+        RESTORE,
+        SYNCHRONOUS_FAIL_OVER
+    }
+
+    /** An accident that loses confirmed grants. */
+    private interface Setback {
+        void happen() throws IOException, InterruptedException;
     }
 
     private final CrashDatabase database;
@@ -52,6 +59,8 @@ public final class DatabaseRun {
     private final Random random;
     private final CrashLoad load;
     private final Deck<Accident> accidents;
+    private final Deck<String> restores;
+    private int absences;
 
     private CrashClient mortal;
 
@@ -61,6 +70,8 @@ public final class DatabaseRun {
         this.seed = seed;
         random = new Random(seed);
         accidents = new Deck<>(List.of(Accident.values()), random.nextLong());
+        restores = new Deck<>(
+                List.of("--exit-on-error", "--single-transaction", "--jobs=3", "--data-only"), random.nextLong());
         load = CrashLoad.started(uri(SESSION_SECONDS), seed);
         mortal = startMortal(0);
     }
@@ -123,6 +134,10 @@ public final class DatabaseRun {
         if (accident == Accident.FAIL_OVER) {
             // The standby gets nothing from here on: neither the following session, nor its grants.
             database.makeStandby();
+        } else if (accident == Accident.RESTORE) {
+            database.dump();
+        } else if (accident == Accident.SYNCHRONOUS_FAIL_OVER) {
+            database.makeSynchronousStandby();
         }
         try (LockClient client = LockClient.connect(uri(SESSION_SECONDS))) {
             KeptLock alone = new KeptLock(load, client, "kept-" + number, LockOptions.DEFAULT);
@@ -139,8 +154,8 @@ public final class DatabaseRun {
                     Locale.ROOT, "round %d: %s; a free lock was granted after %.1f s%n", number, details, millis / 1e3);
             boolean harmless = switch (accident) {
                 case CLIENT_DEATH, CLIENT_PAUSE -> true;
-                case CUT, SILENCE, CRASH -> millis <= HARMLESS_MILLIS;
-                case FAIL_OVER -> false;
+                case CUT, SILENCE, CRASH, SYNCHRONOUS_FAIL_OVER -> millis <= HARMLESS_MILLIS;
+                case FAIL_OVER, RESTORE -> false;
             };
             try (LockClient fresh = LockClient.connect(uri(SESSION_SECONDS))) {
                 load.checkRecords(fresh);
@@ -164,7 +179,16 @@ public final class DatabaseRun {
             case CUT -> cut(details);
             case SILENCE -> silence(details);
             case CRASH -> database.crash(details);
-            case FAIL_OVER -> failOver(number, details);
+            case FAIL_OVER -> {
+                loseGrants(number, details, this::failOver);
+                yield "a crash of the primary, and promotion of a standby that lacks the last grants";
+            }
+            case RESTORE -> {
+                String option = restores.next();
+                loseGrants(number, details, () -> database.restore(option));
+                yield "pg_restore " + option + " of a dump that lacks the last grants";
+            }
+            case SYNCHRONOUS_FAIL_OVER -> failOverSynchronously(number, details);
         };
     }
 
@@ -231,11 +255,29 @@ public final class DatabaseRun {
         return details.nextBoolean() ? Direction.TO_SERVER : Direction.TO_CLIENT;
     }
 
-    /**
-     * Promotes the standby. One holder cannot reach it, and so relies on its validity alone: a client that reconnects would learn of its
-     * loss at once.
-     */
-    private String failOver(int number, Random details) throws IOException, InterruptedException {
+    /** Promotes a synchronous standby that was away. No confirmed write may be missing, although there is no pause. */
+    private String failOverSynchronously(int number, Random details) throws IOException, InterruptedException {
+        // Every third absence outlasts all sessions, so that the clients try to open new ones.
+        boolean lasts = absences++ % 3 == 1;
+        int millis = details.nextInt(1_500) + (lasts ? 1_000 * (SESSION_SECONDS + 3) : 0);
+        int opening = database.failOverAfterAbsence(millis, !lasts);
+        if (opening > 1) {
+            load.violation("P8: " + opening + " new sessions waited for the standby");
+        }
+        awaitGrant("promoted-" + number);
+        database.endSynchronousReplication();
+        return "the synchronous standby was away for " + millis + " ms" + (lasts ? "" : " with cancelled commits")
+                + ", and was promoted without a pause";
+    }
+
+    /** Promotes the standby. The running clients stay away at first, because they would tell it of the missing commits. */
+    private void failOver() throws IOException, InterruptedException {
+        proxy.refuse();
+        database.failOver();
+    }
+
+    /** Sets the database back. One holder cannot reach it, and so relies on its validity alone: otherwise it would learn of its loss at once. */
+    private void loseGrants(int number, Random details, Setback setback) throws IOException, InterruptedException {
         try (FaultProxy lonely = FaultProxy.to(database.address());
                 LockClient holder = LockClient.connect(
                         CrashDatabase.uri(lonely.address()) + "&session-ttl=" + SESSION_SECONDS + "s")) {
@@ -243,19 +285,23 @@ public final class DatabaseRun {
             Lease unknown = holder.lock("unreplicated-" + number).acquire();
             lonely.blackHole(Direction.TO_SERVER);
             load.expectLostWrites();
-            database.failOver();
-            long token = awaitGrant(unknown.name());
+            setback.happen();
+            long token = FreeLock.awaitGrant(
+                    CrashDatabase.uri(database.address()) + "&session-ttl=" + SESSION_SECONDS + "s",
+                    unknown.name(),
+                    Patience.PLAIN);
             if (unknown.isValid()) {
-                load.violation("P3: '" + unknown.name() + "' was granted to another client after a fail-over,"
-                        + " while its holder had a valid lease");
+                load.violation(
+                        "P3: '" + unknown.name() + "' was granted to another client after a fail-over or a restore,"
+                                + " while its holder had a valid lease");
             }
             if (token <= unknown.token().value()) {
                 load.violation("P1: the token " + token + " followed " + unknown.token());
             }
             lonely.heal();
+            proxy.heal();
         }
         load.beginNewRecords();
-        return "a crash of the primary, and promotion of a standby that lacks the last grants";
     }
 
     /** Waits until a new client is granted a lock that no live client holds, and returns the token. */
