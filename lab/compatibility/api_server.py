@@ -7,6 +7,7 @@ from pathlib import Path
 
 import api_commands
 import api_http
+import api_jobs
 import api_openapi
 import api_python
 from api_facts import lost
@@ -47,6 +48,7 @@ def breaks(place: Place, release: Release) -> Iterator[str]:
     lines = api_commands.script(release)
     with server(place, release.dist) as old:
         clients, http = use_clients(place, release.checkout, lines), api_http.use(place)
+        yield from (f"old server: {text}" for text in api_jobs.breaks(place, release, place.url()))
         description, job = api_http.description(place), api_commands.Job(place, release, place.url())
         place.stop(old)
         try:
