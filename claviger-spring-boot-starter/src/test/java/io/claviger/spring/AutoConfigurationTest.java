@@ -175,7 +175,7 @@ class AutoConfigurationTest {
         Method method = Waits.class.getMethod(name);
         Locked settings = Objects.requireNonNull(method.getAnnotation(Locked.class));
         return new LockedMethod(method, settings, text -> text, new DefaultListableBeanFactory())
-                .maxWait()
+                .maxWait(Optional.empty())
                 .orElseThrow();
     }
 
