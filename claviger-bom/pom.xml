@@ -227,6 +227,8 @@
                 <exclude>io/claviger/client/ConnectorClients.java</exclude>
                 <exclude>io/claviger/client/PasswordFile.java</exclude>
                 <exclude>io/claviger/postgresql/PostgresBackendProvider.java</exclude>
+                <exclude>io/claviger/postgresql/HostAddressFactory.java</exclude>
+                <exclude>io/claviger/postgresql/LibpqSslFactory.java</exclude>
                 <exclude>io/claviger/dynamodb/DynamoBackendProvider.java</exclude>
               </sourceFileExcludes>
               <!-- The module's own jar supplies the internal classes that those files import. -->
