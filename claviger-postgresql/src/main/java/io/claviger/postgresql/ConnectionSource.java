@@ -8,13 +8,18 @@ import javax.sql.DataSource;
 /** Opens connections to a database. Its {@code toString} names the database in messages, and never contains a password. */
 interface ConnectionSource {
 
-    /** Opens or borrows a connection to the primary of a schema. Blocks. */
-    Connection open(String schema, Duration timeout) throws SQLException;
+    /** Opens or borrows a connection. Blocks. */
+    Connection open(Duration timeout) throws SQLException;
+
+    /** Like {@link #open(Duration)}. A source with several hosts chooses the primary of the schema. */
+    default Connection open(String schema, Duration timeout) throws SQLException {
+        return open(timeout);
+    }
 
     /** The application's data source, which has its own timeouts. */
     record Borrowed(DataSource dataSource) implements ConnectionSource {
         @Override
-        public Connection open(String schema, Duration timeout) throws SQLException {
+        public Connection open(Duration timeout) throws SQLException {
             return dataSource.getConnection();
         }
 

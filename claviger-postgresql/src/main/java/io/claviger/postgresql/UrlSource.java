@@ -74,6 +74,11 @@ final class UrlSource implements ConnectionSource {
     }
 
     @Override
+    public Connection open(Duration timeout) throws SQLException {
+        return open(PostgresSchema.DEFAULT_NAME, timeout);
+    }
+
+    @Override
     public Connection open(String schema, Duration timeout) throws SQLException {
         try {
             passwordFile.ifPresent(file -> password = PasswordFile.read(file));
