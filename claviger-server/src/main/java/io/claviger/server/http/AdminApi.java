@@ -197,10 +197,13 @@ final class AdminApi {
     private CompletionStage<Object> jobStates(Context context) {
         JobStates jobs = console.jobStates(caller(context), threads(context));
         String name = text(context, "name");
+        String prefix = text(context, "q");
+        boolean troubled = isSet(context, "troubled");
+        int page = page(context);
         if (!name.isEmpty()) {
             return jobs.one(name);
         }
-        return isSet(context, "troubled") ? jobs.troubled() : jobs.page(text(context, "q"), page(context));
+        return troubled ? jobs.troubled() : jobs.page(prefix, page);
     }
 
     private void metrics(Context context) {
