@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CountDownLatch;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -61,12 +60,13 @@ class MetricsPageTest {
             assertThat(client.lock("a").acquire(Duration.ofMillis(1))).isEmpty();
             client.lock("a").acquireAsync().cancel(true);
             lease.release();
-            CountDownLatch lost = new CountDownLatch(1);
             var expiring = client.lock("b", LockOptions.manualLease(Duration.ofHours(1)))
                     .acquire();
-            expiring.onLost(reason -> lost.countDown());
             expiring.renewAsync(Duration.ofMillis(10));
-            lost.await();
+            // Listeners of a loss run side by side, so another one cannot tell that it is counted.
+            while (registry.find("claviger.lock.lost").counter() == null) {
+                Thread.sleep(1);
+            }
         }
         return registry.getMeters();
     }
