@@ -115,6 +115,7 @@ public final class HttpFront implements Front {
         server.insertHandler(requests);
         server.insertHandler(threads);
         server.insertHandler(new ClosedConnections());
+        server.insertHandler(new UnreadBodies());
         ServerConnector connector = connector(server);
         server.addConnector(connector);
         return new Web(app, connector, requests);
