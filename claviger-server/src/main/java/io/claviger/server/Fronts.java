@@ -100,7 +100,7 @@ final class Fronts implements Service {
         guard.access().ifPresent(file -> file.addListener(rulesChanged));
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
-        HttpFront http = new HttpFront(config, guard, machineLoop, ldlm, console());
+        HttpFront http = new HttpFront(config, guard, gate, machineLoop, ldlm, console());
         if (config.http().isOpen()) {
             http.prepare();
         }

@@ -58,12 +58,12 @@ class ReferenceTest {
             one line of the text             | %d KiB                | 1024    | server.text.TextLimits#MAX_LINE
             a text client that does not read | %d seconds            | 1000    | server.text.TextLimits#MAX_UNREAD_MILLIS
             a TLS handshake                  | %d seconds            | 1       | server.security.Guard#HANDSHAKE_LIMIT
-            body of a request                | %d KiB                | 1024    | server.http.HttpLimits#MAX_BODY_BYTES
-            headers of a request             | %d,                   | 1       | server.http.HttpLimits#MAX_HEADERS
-            headers of a request             | %d KiB                | 1024    | server.http.HttpLimits#MAX_HEADER_BYTES
-            arrival of a request             | %d seconds            | 1       | server.http.HttpLimits#ARRIVAL
-            an idle connection               | %d seconds            | 1       | server.http.HttpLimits#IDLE
-            LDLM's sessions                  | %,d                   | 1       | server.http.HttpLimits#MAX_SESSIONS
+            body of a request                | %d KiB                | 1024    | server.http.route.HttpLimits#MAX_BODY_BYTES
+            headers of a request             | %d,                   | 1       | server.http.route.HttpLimits#MAX_HEADERS
+            headers of a request             | %d KiB                | 1024    | server.http.route.HttpLimits#MAX_HEADER_BYTES
+            arrival of a request             | %d seconds            | 1       | server.http.route.HttpLimits#ARRIVAL
+            an idle connection               | %d seconds            | 1       | server.http.route.HttpLimits#IDLE
+            LDLM's sessions                  | %,d                   | 1       | server.http.route.HttpLimits#MAX_SESSIONS
             locks, sessions and records      | 1/%d.                 | 1       | server.sequencer.VolatileSequencer#HEAPS_PER_ROOM
             records alone                    | 1/%d,                 | 1       | server.sequencer.VolatileSequencer#HEAPS_PER_RECORD_ROOM
             records alone                    | %d MiB                | 1048576 | engine.Limits#MAX_RECORD_BYTES
@@ -71,7 +71,7 @@ class ReferenceTest {
             commands and refusals            | %d MiB                | 1048576 | server.durable.WaitingCommands#MAX_BYTES
             unfinished and waiting           | 1/%d                  | 1       | server.security.Backlog#PART_OF_MEMORY
             connections:                     | %d KiB for native     | 1024    | server.security.Places#PLAIN_BYTES
-            connections:                     | %d KiB for HTTP       | 1024    | server.http.HttpLimits#CONNECTION_BYTES
+            connections:                     | %d KiB for HTTP       | 1024    | server.http.route.HttpLimits#CONNECTION_BYTES
             connections:                     | %d KiB for gRPC       | 1024    | server.grpc.GrpcLimits#CONNECTION_BYTES
             connections:                     | %d KiB more with TLS  | 1024    | server.security.Guard#TLS_BYTES
             connections:                     | 1/%d;                 | 1       | server.security.Places#PART_OF_HEAP
@@ -79,8 +79,8 @@ class ReferenceTest {
             HTTP calls that wait             | %,d calls             | 1       | server.security.Places#MAX_WAITING
             responses that a native          | plus 1/%d             | 1       | engine.MemoryAdmission#PART_OF_FREE
             unanswered commands              | %d MiB                | 1048576 | server.sequencer.CommandBytes#MAX_PER_CONNECTION
-            HTTP requests in progress        | above %d KiB          | 1024    | server.http.HttpLimits#USUAL_BODY_BYTES
-            HTTP requests in progress        | %d seconds            | 1       | server.http.HttpLimits#ENGINE
+            HTTP requests in progress        | above %d KiB          | 1024    | server.http.route.HttpLimits#USUAL_BODY_BYTES
+            HTTP requests in progress        | %d seconds            | 1       | server.http.route.HttpLimits#ENGINE
             ids of deleted                   | 1/%d,                 | 1       | server.requests.EndedRequests#PART_OF_HEAP
             ids of deleted                   | at most %,d           | 1       | server.requests.EndedRequests#MAX_ENTRIES
             sorted parts                     | %d of each            | 1       | engine.SortedWindows#MAX_WINDOWS
@@ -115,7 +115,7 @@ class ReferenceTest {
         assertLimit(
                 "HTTP requests in progress",
                 "1/%d",
-                value("server.security.Backlog#PART_OF_MEMORY") * value("server.http.Bodies#PART_OF_BACKLOG"));
+                value("server.security.Backlog#PART_OF_MEMORY") * value("server.http.route.Bodies#PART_OF_BACKLOG"));
 
         int treeEntryBytes = 40;
         double inWindow = 1.0 / value("engine.SortedWindows#WINDOWS_PER_TABLE")
@@ -142,7 +142,7 @@ class ReferenceTest {
     void theErrorCodesAreThoseOfTheServer() throws Exception {
         // These two are states of a waiting request.
         List<String> codes = new ArrayList<>(List.of("429 queued", "429 ready"));
-        Class<?> problems = Class.forName("io.claviger.server.http.Problem");
+        Class<?> problems = Class.forName("io.claviger.server.http.locks.Problem");
         Field status = problems.getDeclaredField("status");
         status.setAccessible(true);
         for (Object problem : problems.getEnumConstants()) {

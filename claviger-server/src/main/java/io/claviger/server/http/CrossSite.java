@@ -1,5 +1,6 @@
 package io.claviger.server.http;
 
+import io.claviger.server.http.route.Refusal;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -28,22 +29,21 @@ final class CrossSite {
     }
 
     /**
-     * Returns the answer that refuses the request; empty if the request is allowed.
+     * Returns why the request is refused; empty if it is allowed.
      *
      * @param secret whether even the answer to a GET is not for pages of others. Browsers name no origin in a GET
      */
-    Optional<Answer> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean secret) {
+    Optional<Refusal> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean secret) {
         String origin = request.getHeader("Origin");
         String host = request.getHeader("Host");
         boolean changes = origin != null
                 && !request.getMethod().equals("GET")
                 && !request.getMethod().equals("HEAD");
         if (changes && (host == null || !isOf(origin, host))) {
-            return Optional.of(Answer.error(403, "requests of pages of another origin are refused"));
+            return Optional.of(Refusal.FOREIGN_ORIGIN);
         }
         if ((changes || secret) && !passwordAsked && isLoopback(local) && (host == null || !isLoopbackName(host))) {
-            return Optional.of(Answer.error(
-                    403, "requests of pages are refused under names other than localhost unless a password is set"));
+            return Optional.of(Refusal.FOREIGN_HOST);
         }
         return Optional.empty();
     }

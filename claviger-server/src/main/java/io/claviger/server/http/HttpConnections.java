@@ -1,5 +1,6 @@
 package io.claviger.server.http;
 
+import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places;
 import io.claviger.server.security.Places.Place;

@@ -3,6 +3,16 @@ package io.claviger.server.http;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.Console;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.http.admin.AdminApi;
+import io.claviger.server.http.ldlm.RestApi;
+import io.claviger.server.http.ldlm.RestSessions;
+import io.claviger.server.http.locks.RequestsApi;
+import io.claviger.server.http.route.Api;
+import io.claviger.server.http.route.Bodies;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.UnreadAnswers;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.net.Front;
 import io.claviger.server.requests.LockRequests;
@@ -12,12 +22,14 @@ import io.claviger.server.sequencer.MachineLoop;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
+import io.javalin.http.Context;
 import io.javalin.json.JsonMapper;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +52,7 @@ public final class HttpFront implements Front {
 
     private final ServerConfig config;
     private final Guard guard;
+    private final Gate gate;
     private final Optional<Console> console;
     private final LdlmSessions ldlm;
     private final RestSessions sessions;
@@ -59,13 +72,19 @@ public final class HttpFront implements Front {
      * @param console the data of the console; empty if there is none
      */
     public HttpFront(
-            ServerConfig config, Guard guard, EventExecutor machineLoop, LdlmSessions ldlm, Optional<Console> console) {
+            ServerConfig config,
+            Guard guard,
+            Gate gate,
+            EventExecutor machineLoop,
+            LdlmSessions ldlm,
+            Optional<Console> console) {
         this.config = config;
         this.guard = guard;
+        this.gate = gate;
         this.console = console;
         this.ldlm = ldlm;
         this.loop = new MachineLoop(machineLoop);
-        this.requests = new LockRequests(ldlm.gate(), loop);
+        this.requests = new LockRequests(gate, loop);
         this.sessions = new RestSessions(loop, ldlm, config.ldlm().restSessionIdle());
     }
 
@@ -108,9 +127,10 @@ public final class HttpFront implements Front {
 
     private Web build() {
         RequestThreads threads = new RequestThreads();
-        Javalin app = Javalin.create(javalin -> configure(javalin, threads));
+        Routes routes = table();
+        Javalin app = Javalin.create(javalin -> configure(javalin, routes, threads));
         Server server = app.jettyServer().server();
-        server.setErrorHandler(new PlainErrors());
+        server.setErrorHandler(new PlainErrors(routes));
         GracefulHandler requests = new GracefulHandler();
         server.insertHandler(requests);
         server.insertHandler(threads);
@@ -121,7 +141,7 @@ public final class HttpFront implements Front {
         return new Web(app, connector, requests);
     }
 
-    private void configure(JavalinConfig javalin, RequestThreads threads) {
+    private void configure(JavalinConfig javalin, Routes routes, RequestThreads threads) {
         javalin.startup.showJavalinBanner = false;
         javalin.startup.showOldJavalinVersionWarning = false;
         javalin.startup.startupWatcherEnabled = false;
@@ -132,27 +152,33 @@ public final class HttpFront implements Front {
         // The answers are JSON already. By default, Javalin looks for Jackson.
         javalin.jsonMapper(new JsonMapper() {});
         javalin.jetty.threadPool = threads.pool();
-        javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors()));
-        new RequestFilter(guard, console.isPresent()).register(javalin.routes);
-        if (ldlm.outage().isPresent()) {
-            new OutageApi(() -> ldlm.outage().orElseThrow(), console).register(javalin.routes);
-        }
-        SessionCookie cookie = new SessionCookie(
-                config.ldlm().restSessionIdle(), config.security().encrypts());
+        javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors(routes)));
+        new RequestFilter(routes, guard).register(javalin.routes);
+        javalin.routes.before(this::refuseWithoutLeader);
         new UnreadAnswers(guard.backlog()).register(javalin.routes);
+        routes.register(javalin.routes);
+    }
+
+    private Routes table() {
         Bodies bodies = new Bodies(guard.backlog(), HttpLimits.ENGINE);
-        new RestApi(sessions, cookie, bodies, console.isPresent()).register(javalin.routes);
-        console.ifPresent(data -> new AdminApi(data, guard.backlog()).register(javalin.routes));
-        if (console.isPresent()) {
-            Calls calls = new Calls(bodies);
-            new LockApi(requests, calls).register(javalin.routes);
-            new RecordApi(new RecordRequests(ldlm.gate(), loop), calls).register(javalin.routes);
-        }
+        List<Api> apis = new ArrayList<>();
+        apis.add(new RestApi(config, sessions, bodies, new ApiDescription(console.isPresent())));
+        console.ifPresent(data -> {
+            apis.add(new AdminApi(data, guard.backlog(), guard.access().isPresent()));
+            apis.add(new RequestsApi(requests, new RecordRequests(gate, loop), bodies));
+        });
+        return new Routes(apis);
+    }
+
+    private void refuseWithoutLeader(Context context) {
+        ldlm.outage()
+                .flatMap(reason -> Call.of(context).api().withoutLeader(context, reason))
+                .ifPresent(answer -> answer.refuse(context));
     }
 
     /** Returns the method and the path of each route, for the table of permissions. */
     List<String> routes() {
-        return Javalin.create(javalin -> configure(javalin, new RequestThreads()))
+        return Javalin.create(javalin -> configure(javalin, table(), new RequestThreads()))
                 .unsafe
                 .internalRouter
                 .allHttpHandlers()

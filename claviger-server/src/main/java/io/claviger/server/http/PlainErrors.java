@@ -1,5 +1,7 @@
 package io.claviger.server.http;
 
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.Refusal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -10,7 +12,7 @@ import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
 /** Writes the answers to requests that Jetty itself rejects, such as invalid HTTP, without internal details. */
-final class PlainErrors implements Request.Handler {
+record PlainErrors(Routes routes) implements Request.Handler {
     private static final int INVALID_ARGUMENT = 3;
     private static final int UNAVAILABLE = 14;
 
@@ -20,9 +22,8 @@ final class PlainErrors implements Request.Handler {
         int code = status < 500 ? INVALID_ARGUMENT : UNAVAILABLE;
         Answer answer = Answer.status(status, code, HttpStatus.getMessage(status));
         if (status == HttpStatus.BAD_REQUEST_400 || status == HttpStatus.SERVICE_UNAVAILABLE_503) {
-            Problem problem = status < 500 ? Problem.MALFORMED_REQUEST : Problem.UNAVAILABLE;
             String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
-            answer = problem.or(answer, path, HttpStatus.getMessage(status));
+            answer = routes.find(path).api().refusal(status < 500 ? Refusal.MALFORMED : Refusal.CLOSING);
         }
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, answer.contentType());
         response.write(true, ByteBuffer.wrap(answer.body().getBytes(StandardCharsets.UTF_8)), callback);

@@ -1,5 +1,6 @@
 package io.claviger.server.http;
 
+import io.claviger.server.http.route.HttpLimits;
 import java.nio.ByteBuffer;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;

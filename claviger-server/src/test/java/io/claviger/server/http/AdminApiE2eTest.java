@@ -339,7 +339,7 @@ class AdminApiE2eTest {
         JsonObject paths = get("/openapi.json").getAsJsonObject("paths");
         Set<String> described = new TreeSet<>();
         paths.keySet().stream()
-                .filter(path -> AdminApi.has(path) && !Calls.has(path))
+                .filter(path -> path.matches("/metrics|/health/.*|/api/v1/(?!requests/|record$).*"))
                 .forEach(described::add);
         assertThat(described).hasSize(15).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {

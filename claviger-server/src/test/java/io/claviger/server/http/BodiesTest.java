@@ -2,6 +2,11 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.Bodies;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Backlogs;
 import io.javalin.Javalin;
@@ -22,8 +27,11 @@ class BodiesTest {
     /** There is room to work on one such body, but not on two. */
     private static final String LONG = "x".repeat(15_000);
 
-    private static final Bodies.Rules RULES =
-            new Bodies.Rules(LIMIT_BYTES, Answer.TOO_LARGE, Answer.status(400, 3, "truncated"), Answer.TOO_MUCH_WAITS);
+    private static final Bodies.Rules RULES = new Bodies.Rules(
+            LIMIT_BYTES,
+            Answer.status(413, 3, "too large"),
+            Answer.status(400, 3, "truncated"),
+            Answer.status(503, 14, "too many requests are unfinished"));
 
     private final Backlog backlog = Backlogs.limitedTo(LIMIT_BYTES);
     private final CountDownLatch isInWork = new CountDownLatch(1);
@@ -39,11 +47,10 @@ class BodiesTest {
                             BadBodyException.class,
                             (bad, context) -> bad.answer().answer(context));
                     config.routes.post(
-                            "/quick",
-                            context -> context.future(() -> bodies.read(RequestFilter.jetty(context), RULES)));
+                            "/quick", context -> context.future(() -> bodies.read(Call.jetty(context), RULES)));
                     config.routes.post(
                             "/slow",
-                            context -> context.future(() -> bodies.read(RequestFilter.jetty(context), RULES)
+                            context -> context.future(() -> bodies.read(Call.jetty(context), RULES)
                                     .thenRun(isInWork::countDown)
                                     .thenCompose(read -> slowWork)));
                 })

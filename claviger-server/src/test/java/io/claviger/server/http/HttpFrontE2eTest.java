@@ -3,11 +3,13 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.alipay.sofa.jraft.entity.Task;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.ServerStartException.Reason;
 import io.claviger.server.TestWait;
+import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Places;
 import io.claviger.spi.TimeSource;

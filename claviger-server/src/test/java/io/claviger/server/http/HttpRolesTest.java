@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends each request of {@link Route} with each role. */
+/** Sends each request of {@link RouteRow} with each role. */
 class HttpRolesTest {
     @Test
     void S14_eachRouteHasARow() {
@@ -38,10 +38,11 @@ class HttpRolesTest {
         HttpFront front = new HttpFront(
                 ServerConfig.builder().build(),
                 Guard.none(),
+                gate,
                 loop.executor(),
                 new LdlmSessions(gate, loop, () -> 1, new OwnerKeys()::next, LdlmConfig.DEFAULT),
                 Optional.of(new Console(gate, loop, status, Labels.PLAIN)));
-        assertThat(Route.all().stream().map(Route::route).distinct())
+        assertThat(RouteRow.all().stream().map(RouteRow::route).distinct())
                 .containsExactlyInAnyOrderElementsOf(front.routes());
     }
 
@@ -49,12 +50,12 @@ class HttpRolesTest {
     @Tag("full")
     void S14_eachRequestNeedsItsRole(@TempDir Path directory) {
         SoftAssertions rows = new SoftAssertions();
-        try (AccessServer server = new AccessServer(directory, Route.FILE)) {
-            for (Route row : Route.all()) {
-                rows.assertThat(row.send(server, Route.STRANGER, "team/a").statusCode())
+        try (AccessServer server = new AccessServer(directory, RouteRow.FILE)) {
+            for (RouteRow row : RouteRow.all()) {
+                rows.assertThat(row.send(server, RouteRow.STRANGER, "team/a").statusCode())
                         .as("%s without a password", row)
                         .isEqualTo(row.isPublic() ? row.status() : 401);
-                for (String identity : Route.IDENTITIES) {
+                for (String identity : RouteRow.IDENTITIES) {
                     HttpResponse<String> answer = row.send(server, identity, "team/" + UUID.randomUUID());
                     boolean allowed = row.isPublic() || row.allowed().contains(identity);
                     rows.assertThat(answer.statusCode())

@@ -90,7 +90,7 @@ class HttpSecrecyTest {
     private void fill(String identity, String prefix, int count) {
         TestConnection holder = connect(identity, prefix + "holder");
         TestConnection waiter = connect(identity, prefix + "waiter");
-        RestClient http = Route.client(server, identity);
+        RestClient http = RouteRow.client(server, identity);
         for (int i = 0; i < count; i++) {
             String name = prefix + i;
             acquire(holder, name);
@@ -115,7 +115,7 @@ class HttpSecrecyTest {
     }
 
     private JsonObject get(String identity, String path) {
-        HttpResponse<String> answer = Route.client(server, identity).send("GET", "/api/v1/" + path, "");
+        HttpResponse<String> answer = RouteRow.client(server, identity).send("GET", "/api/v1/" + path, "");
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
         return RestClient.json(answer);
     }
@@ -141,8 +141,8 @@ class HttpSecrecyTest {
                 "sessions")) {
             assertThat(get("both", list).toString()).as(list).contains(SECRET);
         }
-        for (Route row : Route.all()) {
-            for (String identity : List.of(TEAM, Route.STRANGER)) {
+        for (RouteRow row : RouteRow.all()) {
+            for (String identity : List.of(TEAM, RouteRow.STRANGER)) {
                 HttpResponse<String> answer = row.send(server, identity, "team/0");
                 assertThat(answer.headers().map() + answer.body()).as("%s", row).doesNotContain(SECRET);
             }
@@ -172,7 +172,7 @@ class HttpSecrecyTest {
 
     @Test
     void A1_aRefusalIsTheSameWhetherTheNameExistsOrNot() {
-        List<Route> named = Route.all().stream().filter(Route::hasName).toList();
+        List<RouteRow> named = RouteRow.all().stream().filter(RouteRow::hasName).toList();
         List<String> absent = refusals(named);
         fill(OWNER, SECRET, 1);
         assertThat(refusals(named)).isEqualTo(absent).allMatch(answer -> answer.startsWith("403"));
@@ -183,7 +183,7 @@ class HttpSecrecyTest {
                 .isEqualTo(1);
     }
 
-    private List<String> refusals(List<Route> rows) {
+    private List<String> refusals(List<RouteRow> rows) {
         return rows.stream()
                 .map(row -> row.send(server, TEAM, SECRET + 0))
                 .map(answer -> answer.statusCode() + answer.body())

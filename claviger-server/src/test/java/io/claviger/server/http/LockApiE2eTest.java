@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.http.ApiClient.Reply;
+import io.claviger.server.http.route.HttpLimits;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

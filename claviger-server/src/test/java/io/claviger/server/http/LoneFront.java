@@ -31,6 +31,7 @@ final class LoneFront implements AutoCloseable {
     LoneFront(Function<EventExecutor, Sequencer> engine, boolean keepOnDisconnect) {
         ServerConfig config = ServerConfig.builder()
                 .ldlm(LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect))
+                .console(false)
                 .build();
         LdlmSessions ldlm = new LdlmSessions(
                 new Gate(engine.apply(executor), new History()),
@@ -38,7 +39,7 @@ final class LoneFront implements AutoCloseable {
                 new AtomicLong()::incrementAndGet,
                 new OwnerKeys()::next,
                 LdlmConfig.DEFAULT.withKeepOnDisconnect(keepOnDisconnect));
-        front = new HttpFront(config, guard, executor, ldlm, Optional.empty());
+        front = new HttpFront(config, guard, ldlm.gate(), executor, ldlm, Optional.empty());
         front.prepare();
     }
 

@@ -7,6 +7,7 @@ import io.claviger.ServerAddress;
 import io.claviger.server.AccessServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.http.route.Answer;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TestPki;
 import io.claviger.testkit.FreePorts;

@@ -2,6 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.server.http.route.HttpLimits;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

@@ -17,7 +17,7 @@ import javax.net.ssl.SSLContext;
  * A client of the REST API that uses the JDK's HTTP client. It stores the cookie itself, so that tests can check all
  * its attributes.
  */
-final class RestClient {
+public final class RestClient {
     private static final Duration LIMIT = Duration.ofSeconds(30);
     private static final HttpClient PLAIN =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -27,7 +27,7 @@ final class RestClient {
     private String cookie = "";
     private String authorization = "";
 
-    RestClient(URI server) {
+    public RestClient(URI server) {
         this(server, PLAIN);
     }
 
@@ -75,7 +75,7 @@ final class RestClient {
     }
 
     /** @param headers names and values in turn */
-    HttpResponse<String> send(String method, String path, String body, String... headers) {
+    public HttpResponse<String> send(String method, String path, String body, String... headers) {
         try {
             HttpRequest.Builder request = request(method, path, body);
             return http.send(
@@ -87,7 +87,7 @@ final class RestClient {
         }
     }
 
-    HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
+    public HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
         return http.send(request, BodyHandlers.ofString());
     }
 

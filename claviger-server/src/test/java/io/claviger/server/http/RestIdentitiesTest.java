@@ -44,17 +44,19 @@ class RestIdentitiesTest {
     }
 
     private RestClient session(String identity) {
-        RestClient client = Route.client(server, identity);
+        RestClient client = RouteRow.client(server, identity);
         client.open();
         return client;
     }
 
     private JsonObject get(String path) {
-        return RestClient.json(Route.client(server, "ops").send("GET", "/api/v1/" + path, ""));
+        return RestClient.json(RouteRow.client(server, "ops").send("GET", "/api/v1/" + path, ""));
     }
 
     private HttpResponse<String> identify(String authorization) {
-        return Route.client(server, Route.STRANGER).authorization(authorization).send("GET", "/api/v1/identity", "");
+        return RouteRow.client(server, RouteRow.STRANGER)
+                .authorization(authorization)
+                .send("GET", "/api/v1/identity", "");
     }
 
     private static String basic(String pair) {
@@ -78,7 +80,7 @@ class RestIdentitiesTest {
     void A2_aSessionBelongsToTheIdentityThatOpenedIt() {
         RestClient billing = session("billing");
         String key = billing.lock("billing/a");
-        RestClient other = Route.client(server, "ops").cookie(billing.cookie());
+        RestClient other = RouteRow.client(server, "ops").cookie(billing.cookie());
         for (HttpResponse<String> answer :
                 List.of(other.post("/v1/lock", "{\"name\":\"b\"}"), other.send("DELETE", "/session", ""))) {
             assertThat(answer.statusCode()).isEqualTo(403);
@@ -157,7 +159,7 @@ class RestIdentitiesTest {
                 .contains("\"identity\":\"billing\"", "\"program\":\"LDLM REST client\"", "\"host\":\"127.0.0.1\"");
         String unlock = "/api/v1/unlock?name=billing/a&token=" + holder.get("token");
         assertThat(billing.post(unlock, "").statusCode()).isEqualTo(403);
-        assertThat(Route.client(server, "ops").post(unlock, "").body()).isEqualTo("{\"holders\":1}");
+        assertThat(RouteRow.client(server, "ops").post(unlock, "").body()).isEqualTo("{\"holders\":1}");
         billing.unlock("billing/a", key);
         assertThat(get("events").toString())
                 .contains("billing may not unlock 'billing/a'", "by ops: the console at 127.0.0.1");

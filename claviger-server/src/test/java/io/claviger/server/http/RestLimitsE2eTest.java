@@ -3,6 +3,7 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ServerConfig;
+import io.claviger.server.http.route.HttpLimits;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;

@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.ForwardingSequencer;
+import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.sequencer.VolatileSequencer;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;

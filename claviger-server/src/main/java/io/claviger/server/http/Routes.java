@@ -1,0 +1,109 @@
+package io.claviger.server.http;
+
+import io.claviger.server.admin.DeniedException;
+import io.claviger.server.http.route.Access;
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.Api;
+import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.Route;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import io.javalin.http.HttpResponseException;
+import io.javalin.http.MethodNotAllowedResponse;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletRequestWrapper;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.eclipse.jetty.ee10.servlet.ServletApiRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The table of routes. It is the only code that decides to which API a path belongs. Javalin matches the routes. */
+final class Routes {
+    private static final Logger log = LoggerFactory.getLogger(Routes.class);
+
+    private final List<Route> all = new ArrayList<>();
+    private final Map<String, Target> byPath = new HashMap<>();
+    private final List<Target> byLongestPrefix;
+
+    /** The API and the checks of a path. */
+    record Target(Api api, Access access) {}
+
+    /** @param apis one of them has the empty prefix */
+    Routes(List<Api> apis) {
+        for (Api api : apis) {
+            api.routes().forEach(route -> add(api, route));
+        }
+        byLongestPrefix = apis.stream()
+                .sorted(Comparator.comparing(api -> -api.prefix().length()))
+                .map(api -> new Target(api, api.access()))
+                .toList();
+    }
+
+    private void add(Api api, Route route) {
+        Target target = new Target(api, route.access());
+        if (!byPath.computeIfAbsent(route.path(), path -> target).equals(target)) {
+            throw new IllegalArgumentException("the routes of " + route.path() + " differ in their API or access");
+        }
+        all.add(route);
+    }
+
+    /** Returns the API and the checks of any path, also of one without a route. */
+    Target find(String path) {
+        Target exact = byPath.get(path);
+        if (exact != null) {
+            return exact;
+        }
+        return byLongestPrefix.stream()
+                .filter(target -> path.startsWith(target.api().prefix()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Passes the routes to Javalin, with the answers to their failures. */
+    void register(RoutesConfig javalin) {
+        javalin.before(context -> api(context).before(context));
+        all.forEach(route -> javalin.addHttpHandler(route.method(), route.path(), route.handler()));
+        javalin.after(context -> api(context).after(context));
+        javalin.exception(BadBodyException.class, (bad, context) -> bad.answer().answer(context));
+        javalin.exception(
+                DeniedException.class,
+                (denied, context) -> Answer.denied(denied).answer(context));
+        javalin.exception(MethodNotAllowedResponse.class, Routes::wrongMethod);
+        javalin.exception(
+                HttpResponseException.class,
+                (none, context) -> api(context).refusal(Refusal.UNKNOWN_PATH).answer(context));
+        javalin.exception(Exception.class, this::failed);
+    }
+
+    private static Api api(Context context) {
+        return Call.of(context).api();
+    }
+
+    private static void wrongMethod(MethodNotAllowedResponse refused, Context context) {
+        String[] methods = String.join(", ", refused.getDetails().values()).split(", ");
+        Arrays.sort(methods);
+        String allowed = String.join(", ", methods);
+        api(context).wrongMethod(allowed).answer(context.header("Allow", allowed));
+    }
+
+    private void failed(Exception failure, Context context) {
+        ServletRequest inner =
+                context.req() instanceof ServletRequestWrapper wrapper ? wrapper.getRequest() : context.req();
+        if (inner instanceof ServletApiRequest request && request.getRequest() == null) {
+            // The client has disconnected before it got the answer.
+            return;
+        }
+        Api api = find(context.path()).api();
+        // The rest of another path may be the secret id of a request.
+        log.error(
+                "A request to {} failed", byPath.containsKey(context.path()) ? context.path() : api.prefix(), failure);
+        api.refusal(Refusal.INTERNAL).answer(context);
+    }
+}

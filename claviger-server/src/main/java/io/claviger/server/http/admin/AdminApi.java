@@ -1,0 +1,324 @@
+package io.claviger.server.http.admin;
+
+import static io.claviger.server.http.route.Call.threads;
+import static io.javalin.http.HandlerType.GET;
+import static io.javalin.http.HandlerType.HEAD;
+import static io.javalin.http.HandlerType.POST;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import io.claviger.server.access.Caller;
+import io.claviger.server.admin.Console;
+import io.claviger.server.admin.DeniedException;
+import io.claviger.server.admin.JobStates;
+import io.claviger.server.admin.LockFilter;
+import io.claviger.server.admin.LockSort;
+import io.claviger.server.http.route.Access;
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.Api;
+import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.Route;
+import io.claviger.server.security.Backlog;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The endpoints for administrators: the console's files, the admin API behind it, metrics and health. */
+public final class AdminApi implements Api {
+    private static final String API = "/api/v1/";
+    private static final String LIVE = "/health/live";
+    private static final String READY = "/health/ready";
+    private static final String SERVING = "/health/serving";
+    private static final String METRICS = "/metrics";
+    private static final String OPEN_METRICS = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+    private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
+
+    private static final Logger log = LoggerFactory.getLogger(AdminApi.class);
+
+    private final Console console;
+    private final JsonAnswers json;
+    private final boolean identities;
+
+    /** @param identities whether the server has an access file */
+    public AdminApi(Console console, Backlog backlog, boolean identities) {
+        this.json = new JsonAnswers(backlog);
+        this.console = console;
+        this.identities = identities;
+    }
+
+    @Override
+    public String prefix() {
+        return "/api/";
+    }
+
+    @Override
+    public Access access() {
+        return Access.PRIVATE;
+    }
+
+    @Override
+    public Answer refusal(Refusal reason) {
+        if (reason != Refusal.UNAUTHORIZED) {
+            return reason.inLdlmForm();
+        }
+        String more = identities ? ", \"identities\": true" : "";
+        return new Answer(401, Answer.JSON, "{\"error\": \"the password is missing or wrong\"" + more + "}");
+    }
+
+    @Override
+    public Optional<Answer> withoutLeader(Context context, String reason) {
+        if (!Call.of(context).access().needsPassword()) {
+            Map<String, Answer> probes =
+                    Map.of(LIVE, Health.LIVE, READY, Health.NOT_READY, SERVING, Health.NOT_SERVING);
+            return Optional.ofNullable(probes.get(context.path())).map(probe -> Health.because(probe, reason));
+        }
+        JsonObject body = new JsonObject();
+        body.addProperty("error", reason);
+        body.add("nodes", new Gson().toJsonTree(console.nodeStates(caller(context))));
+        return Optional.of(new Answer(503, Answer.JSON, body.toString()));
+    }
+
+    @Override
+    public List<Route> routes() {
+        Health health = new Health(console);
+        Handler ready = probe(health::ready, Health.NOT_READY);
+        Handler serving = probe(health::serving, Health.NOT_SERVING);
+        List<Route> routes = new ArrayList<>(List.of(
+                new Route(GET, LIVE, Access.PROBE, Health.LIVE::answer),
+                new Route(GET, READY, Access.PUBLIC, ready),
+                new Route(GET, SERVING, Access.PROBE, serving),
+                // Some load balancers send HEAD. By default, Javalin answers that with 200 and asks nobody.
+                new Route(HEAD, READY, Access.PUBLIC, ready),
+                new Route(HEAD, SERVING, Access.PROBE, serving),
+                new Route(GET, METRICS, Access.PRIVATE, this::metrics)));
+        ConsoleFiles.PATHS.forEach(path -> routes.add(new Route(GET, path, Access.PUBLIC, ConsoleFiles::send)));
+        routes.addAll(dataRoutes());
+        return routes;
+    }
+
+    private static Route get(String name, Handler handler) {
+        return new Route(GET, API + name, Access.PRIVATE, handler);
+    }
+
+    private List<Route> dataRoutes() {
+        return List.of(
+                get("identity", context -> answer(context, 200, console.identity(caller(context)))),
+                get(
+                        "server",
+                        asked(context ->
+                                console.server(caller(context), number(context, "rates_after", 0), threads(context)))),
+                get(
+                        "overview",
+                        asked(context -> console.overview(
+                                caller(context), number(context, "rates_after", 0), threads(context)))),
+                get(
+                        "locks",
+                        asked(context -> console.locks(
+                                caller(context),
+                                text(context, "q"),
+                                constant(context, "show", LockFilter.ALL),
+                                constant(context, "sort", LockSort.WAITERS),
+                                page(context),
+                                threads(context)))),
+                get("lock", asked(context -> console.lock(caller(context), required(context, "name")))),
+                new Route(
+                        POST,
+                        API + "unlock",
+                        Access.PRIVATE,
+                        asked(context -> console.unlock(
+                                caller(context),
+                                required(context, "name"),
+                                number(context, "token", -1),
+                                "the console at " + Call.of(context).ip()))),
+                get(
+                        "sessions",
+                        asked(context -> console.sessions(
+                                caller(context),
+                                text(context, "q"),
+                                isSet(context, "waiting"),
+                                page(context),
+                                threads(context)))),
+                get(
+                        "jobs",
+                        asked(context -> console.jobs(
+                                caller(context), text(context, "q"), text(context, "after"), threads(context)))),
+                get("job-states", asked(this::jobStates)),
+                get(
+                        "records",
+                        asked(context -> console.records(
+                                caller(context), text(context, "q"), text(context, "after"), threads(context)))),
+                get(
+                        "events",
+                        context -> answer(
+                                context,
+                                200,
+                                console.events(
+                                        caller(context),
+                                        text(context, "lock"),
+                                        text(context, "q"),
+                                        isSet(context, "problems"),
+                                        number(context, "before", 0)))));
+    }
+
+    // ------------------------------------------------------------------------------------------ health and metrics
+
+    private static Handler probe(Supplier<CompletionStage<Answer>> check, Answer withoutAnswer) {
+        return context -> context.future(() -> within(check.get())
+                .exceptionally(failure -> withoutAnswer)
+                .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
+    }
+
+    private CompletionStage<Object> jobStates(Context context) {
+        JobStates jobs = console.jobStates(caller(context), threads(context));
+        String name = text(context, "name");
+        String prefix = text(context, "q");
+        boolean troubled = isSet(context, "troubled");
+        int page = page(context);
+        if (!name.isEmpty()) {
+            return jobs.one(name);
+        }
+        return troubled ? jobs.troubled() : jobs.page(prefix, page);
+    }
+
+    private void metrics(Context context) {
+        String accepted = Objects.requireNonNullElse(context.header("Accept"), "");
+        String type = accepted.contains("application/openmetrics-text") ? OPEN_METRICS : PROMETHEUS;
+        Executor threads = threads(context);
+        CompletionStage<String> page = console.metrics(caller(context), type, threads);
+        context.future(() ->
+                within(page).thenAcceptAsync(text -> new Answer(200, type, text).answer(context), threads));
+    }
+
+    // ------------------------------------------------------------------------------------------ the API
+
+    /** Asks the console. */
+    private interface Question {
+        CompletionStage<Object> ask(Context context);
+    }
+
+    /** Returns an endpoint that waits for the engine without a thread. */
+    private Handler asked(Question question) {
+        return context -> {
+            CompletionStage<Object> asked = question.ask(context);
+            context.future(() -> within(asked)
+                    .handleAsync(
+                            (found, failure) -> {
+                                if (failure == null) {
+                                    answer(context, 200, found);
+                                } else {
+                                    fail(context, failure);
+                                }
+                                return null;
+                            },
+                            threads(context)));
+        };
+    }
+
+    private static void fail(Context context, Throwable failure) {
+        if (failure.getCause() instanceof DeniedException denied) {
+            Answer.denied(denied).answer(context);
+            return;
+        }
+        if (failure.getCause() instanceof RejectedExecutionException refused) {
+            Answer.error(503, refused.getMessage() + ". try again later").answer(context);
+            return;
+        }
+        if (!(failure instanceof TimeoutException)) {
+            log.warn("A request to {} failed: {}", context.path(), failure.toString());
+        }
+        Answer.error(503, "the server did not answer in time. try again later").answer(context);
+    }
+
+    private void answer(Context context, int status, Object value) {
+        json.send(context, status, value);
+    }
+
+    private static <T> CompletableFuture<T> within(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().copy().orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static Caller caller(Context context) {
+        return Call.of(context).caller();
+    }
+
+    // ------------------------------------------------------------------------------------------ parameters
+
+    private static String text(Context context, String parameter) {
+        return Objects.requireNonNullElse(context.queryParam(parameter), "");
+    }
+
+    private static String required(Context context, String parameter) {
+        String text = text(context, parameter);
+        if (text.isEmpty()) {
+            throw bad(parameter + " is missing");
+        }
+        return text;
+    }
+
+    private static boolean isSet(Context context, String parameter) {
+        return constant(context, parameter, Flag.FALSE) == Flag.TRUE;
+    }
+
+    private enum Flag {
+        FALSE,
+        TRUE
+    }
+
+    private static int page(Context context) {
+        long page = number(context, "page", 1);
+        if (page < 1 || page > 100_000) {
+            throw bad("page must be a number from 1 to 100000");
+        }
+        return (int) page;
+    }
+
+    /** Returns a number from 0. Without a negative default, the parameter is optional. */
+    private static long number(Context context, String parameter, long otherwise) {
+        String text = otherwise < 0 ? required(context, parameter) : text(context, parameter);
+        if (text.isEmpty()) {
+            return otherwise;
+        }
+        if (!text.matches("[0-9]{1,18}")) {
+            throw bad(parameter + " must be a whole number");
+        }
+        return Long.parseLong(text);
+    }
+
+    private static <E extends Enum<E>> E constant(Context context, String parameter, E otherwise) {
+        String text = text(context, parameter);
+        if (text.isEmpty()) {
+            return otherwise;
+        }
+        E[] all = otherwise.getDeclaringClass().getEnumConstants();
+        StringBuilder allowed = new StringBuilder();
+        for (E each : all) {
+            String name = each.name().toLowerCase(Locale.ROOT);
+            if (name.equals(text)) {
+                return each;
+            }
+            allowed.append(allowed.length() == 0 ? "" : ", ").append(name);
+        }
+        throw bad(parameter + " must be one of: " + allowed);
+    }
+
+    private static BadBodyException bad(String problem) {
+        return new BadBodyException(Answer.error(400, problem));
+    }
+}

@@ -1,0 +1,56 @@
+package io.claviger.server.http.admin;
+
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Serves the files of the console. They contain no data, so they need no password. */
+public final class ConsoleFiles {
+    private static final String CONSOLE_FILES = "/io/claviger/server/console/";
+
+    /** The paths of the files. */
+    public static final Set<String> PATHS = Set.of(
+            "/",
+            "/console.css",
+            "/icon.svg",
+            "/console.js",
+            "/charts.js",
+            "/jobs.js",
+            "/lists.js",
+            "/lock.js",
+            "/overview.js",
+            "/parts.js",
+            "/preact.js",
+            "/server.js",
+            "/state.js",
+            "/text.js");
+
+    private static final Map<String, String> TYPES = Map.of(
+            "html", "text/html; charset=utf-8",
+            "css", "text/css; charset=utf-8",
+            "js", "text/javascript; charset=utf-8",
+            "svg", "image/svg+xml");
+
+    /** Lets the pages load only these files, and shows them in no frame of another page. */
+    private static final String CONTENT_POLICY =
+            "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+                    + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    private ConsoleFiles() {}
+
+    static void send(Context context) throws IOException {
+        String name = context.path().equals("/") ? "index.html" : context.path().substring(1);
+        try (InputStream file = ConsoleFiles.class.getResourceAsStream(CONSOLE_FILES + name)) {
+            byte[] content = Objects.requireNonNull(file).readAllBytes();
+            context.header("Content-Security-Policy", CONTENT_POLICY);
+            context.header("X-Content-Type-Options", "nosniff");
+            context.header("Referrer-Policy", "no-referrer");
+            context.header("Cache-Control", "no-cache");
+            String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
+            context.contentType(Objects.requireNonNull(type)).result(content);
+        }
+    }
+}

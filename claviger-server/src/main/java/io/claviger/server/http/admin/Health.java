@@ -1,0 +1,52 @@
+package io.claviger.server.http.admin;
+
+import static java.util.stream.Collectors.joining;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import io.claviger.server.admin.Console;
+import io.claviger.server.http.route.Answer;
+import io.claviger.wire.Shortage;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Answers the health checks. They need no password, so an answer names no client and no lock. */
+record Health(Console console) {
+    static final Answer LIVE = answer(200, "live", List.of());
+    static final Answer NOT_READY = answer(503, "not ready", List.of());
+    static final Answer NOT_SERVING = answer(503, "not serving", List.of());
+
+    /** Says whether the server takes new work: nothing is full for all hosts, and it confirms a change. */
+    CompletionStage<Answer> ready() {
+        return console.shortages()
+                .thenCompose(full -> full.stream().noneMatch(Shortage::affectsAllHosts)
+                        ? console.confirmChange().thenApply(confirmed -> answer(200, "ready", full))
+                        : CompletableFuture.completedFuture(answer(503, "not ready", full)));
+    }
+
+    /** Says whether the server answers clients. A full server does, so that holders can renew and release. */
+    CompletionStage<Answer> serving() {
+        return console.shortages().thenApply(full -> answer(200, "serving", full));
+    }
+
+    /** Adds a message to the answer of a health check. */
+    static Answer because(Answer plain, String message) {
+        JsonObject body = JsonParser.parseString(plain.body()).getAsJsonObject();
+        body.addProperty("message", message);
+        return new Answer(plain.status(), Answer.JSON, body.toString());
+    }
+
+    private static Answer answer(int status, String text, List<Shortage> full) {
+        String body = "{\"status\": \"" + text + "\"";
+        if (!full.isEmpty()) {
+            JsonArray words = new JsonArray();
+            full.forEach(resource -> words.add(resource.word()));
+            String message = full.stream().map(Shortage::message).collect(joining(" "));
+            body += ", \"full\": " + words + ", \"message\": " + new JsonPrimitive(message);
+        }
+        return new Answer(status, Answer.JSON, body + "}");
+    }
+}

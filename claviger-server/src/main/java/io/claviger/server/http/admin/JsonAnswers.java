@@ -1,0 +1,100 @@
+package io.claviger.server.http.admin;
+
+import com.google.gson.FieldNamingPolicy;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonIOException;
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.UnreadAnswers;
+import io.claviger.server.security.Backlog;
+import io.javalin.http.Context;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the answers of the admin API as JSON. A page of long names can take many megabytes. So a long answer is never in
+ * memory as a whole, and its names count in the {@link Backlog} until the client has read them. Thread-safe.
+ */
+final class JsonAnswers {
+    private static final Logger log = LoggerFactory.getLogger(JsonAnswers.class);
+
+    private final Backlog backlog;
+    private final Gson json = new GsonBuilder()
+            .setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES)
+            .disableHtmlEscaping()
+            .create();
+
+    JsonAnswers(Backlog backlog) {
+        this.backlog = backlog;
+    }
+
+    /** Sends a value. <b>Blocks</b> while the client does not read a long answer. */
+    void send(Context context, int status, Object value) {
+        context.header("Cache-Control", "no-store");
+        Length length = new Length(backlog.limitBytes() / Character.BYTES);
+        try {
+            json.toJson(value, length);
+        } catch (JsonIOException tooLong) {
+            Answer.error(
+                            503,
+                            "the answer is too long for the memory of the server. narrow the search, or raise the heap")
+                    .answer(context);
+            return;
+        }
+        if (length.characters <= HttpLimits.SHORT_ANSWER) {
+            new Answer(status, Answer.JSON, json.toJson(value)).answer(context);
+        } else {
+            stream(context.status(status).contentType(Answer.JSON), value, Character.BYTES * length.characters);
+        }
+    }
+
+    private void stream(Context context, Object value, long bytes) {
+        new UnreadAnswers(backlog).count(context, bytes);
+        try {
+            Writer out = new BufferedWriter(new OutputStreamWriter(context.outputStream(), StandardCharsets.UTF_8));
+            json.toJson(value, out);
+            out.flush();
+        } catch (IOException | JsonIOException gone) {
+            log.debug("{} did not read its answer", context.ip(), gone);
+        }
+    }
+
+    /** Counts characters, and fails above a limit. */
+    private static final class Length extends Writer {
+        private final long most;
+        long characters;
+
+        Length(long most) {
+            this.most = most;
+        }
+
+        @Override
+        public void write(char[] text, int from, int length) throws IOException {
+            add(length);
+        }
+
+        @Override
+        public void write(String text, int from, int length) throws IOException {
+            add(length);
+        }
+
+        private void add(int length) throws IOException {
+            characters += length;
+            if (characters > most) {
+                throw new IOException("more than " + most + " characters");
+            }
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+}

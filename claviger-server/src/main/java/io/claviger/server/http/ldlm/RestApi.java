@@ -1,0 +1,223 @@
+package io.claviger.server.http.ldlm;
+
+import static io.claviger.server.http.route.Call.threads;
+import static io.javalin.http.HandlerType.DELETE;
+import static io.javalin.http.HandlerType.GET;
+import static io.javalin.http.HandlerType.HEAD;
+import static io.javalin.http.HandlerType.POST;
+
+import io.claviger.protocol.ldlm.LockRequest;
+import io.claviger.protocol.ldlm.LockResponse;
+import io.claviger.protocol.ldlm.RenewRequest;
+import io.claviger.protocol.ldlm.TryLockRequest;
+import io.claviger.protocol.ldlm.UnlockRequest;
+import io.claviger.protocol.ldlm.UnlockResponse;
+import io.claviger.server.ServerConfig;
+import io.claviger.server.http.ldlm.RestSessions.Question;
+import io.claviger.server.http.route.Access;
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.Api;
+import io.claviger.server.http.route.Bodies;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.Refusal;
+import io.claviger.server.http.route.Route;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.eclipse.jetty.server.Request;
+
+/**
+ * The endpoints of LDLM's REST API and of its OpenAPI description. No thread waits for the engine or for a slow client.
+ */
+public final class RestApi implements Api {
+    private static final String SESSION = "claviger.session";
+    private static final String SET_COOKIE = "Set-Cookie";
+    private static final Set<String> WITHOUT_SESSION =
+            Set.of("POST /session", "DELETE /session", "GET /openapi.json", "HEAD /openapi.json");
+    private static final Bodies.Rules BODY_RULES = new Bodies.Rules(
+            HttpLimits.MAX_BODY_BYTES,
+            RestAnswers.TOO_LARGE,
+            Answer.status(400, 3, "the body is truncated"),
+            RestAnswers.TOO_MUCH_WAITS);
+
+    private final RestSessions sessions;
+    private final SessionCookie cookie;
+    private final Bodies bodies;
+    private final Set<Field> lockFields;
+    private final Handler description;
+
+    /** @param description sends the OpenAPI description of the port */
+    public RestApi(ServerConfig config, RestSessions sessions, Bodies bodies, Handler description) {
+        this.sessions = sessions;
+        this.cookie = new SessionCookie(
+                config.ldlm().restSessionIdle(), config.security().encrypts());
+        this.bodies = bodies;
+        // Without the console, the server stands in for the original, in which no request waits.
+        this.lockFields = config.console() ? Field.OF_WAITING_LOCK : Field.OF_LOCK;
+        this.description = description;
+    }
+
+    @Override
+    public List<Route> routes() {
+        Handler renew = engine(Field.OF_RENEW, RestApi::renew, JsonText::of);
+        return List.of(
+                new Route(POST, "/session", Access.LDLM, this::openSession),
+                new Route(DELETE, "/session", Access.LDLM, this::endSession),
+                new Route(POST, "/v1/lock", Access.LDLM, endpoint(lockFields, this::lock)),
+                new Route(POST, "/v1/unlock", Access.LDLM, engine(Field.OF_UNLOCK, RestApi::unlock, JsonText::of)),
+                new Route(POST, "/v1/renew", Access.LDLM, renew),
+                // LDLM before version 1.2 calls renew by this name.
+                new Route(POST, "/v1/refreshlock", Access.LDLM, renew),
+                new Route(GET, "/openapi.json", Access.LDLM, description),
+                new Route(HEAD, "/openapi.json", Access.LDLM, description));
+    }
+
+    @Override
+    public String prefix() {
+        return "";
+    }
+
+    @Override
+    public Access access() {
+        return Access.LDLM;
+    }
+
+    @Override
+    public Answer refusal(Refusal reason) {
+        return reason.inLdlmForm();
+    }
+
+    @Override
+    public Optional<Answer> withoutLeader(Context context, String reason) {
+        return Optional.of(Answer.status(503, 14, reason));
+    }
+
+    /** Finds the session. As in LDLM, even an unknown path needs one. */
+    @Override
+    public void before(Context context) {
+        if (WITHOUT_SESSION.contains(context.req().getMethod() + " " + context.path())) {
+            return;
+        }
+        String id = SessionCookie.of(context);
+        RestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
+        if (session != null && session.begin()) {
+            context.attribute(SESSION, session);
+            Request.addCompletionListener(Call.jetty(context), failure -> session.finish(System.nanoTime()));
+        } else {
+            (id == null ? RestAnswers.NO_COOKIE : RestAnswers.BAD_COOKIE).refuse(context);
+        }
+    }
+
+    /**
+     * Sends the cookie again with every answer in a session, because each request restarts the time to live of the
+     * session.
+     */
+    @Override
+    public void after(Context context) {
+        RestSession session = context.attribute(SESSION);
+        if (session != null && !session.isEnded()) {
+            context.header(SET_COOKIE, cookie.give(session.id(), Instant.now()));
+        }
+    }
+
+    private void openSession(Context context) {
+        CompletionStage<Optional<RestSession>> opening =
+                sessions.create(Call.of(context).caller(), Call.of(context).ip());
+        context.future(() -> opening.thenAccept(created -> created.ifPresentOrElse(
+                        session -> {
+                            context.header(SET_COOKIE, cookie.give(session.id(), Instant.now()));
+                            RestAnswers.session(201, session.id()).answer(context);
+                        },
+                        () -> RestAnswers.TOO_MANY_SESSIONS.answer(context)))
+                .toCompletableFuture());
+    }
+
+    /** Ends the session. Sends the answer after its locks are released. */
+    private void endSession(Context context) {
+        String id = SessionCookie.of(context);
+        RestSession session = id == null ? null : sessions.find(Call.of(context).caller(), id);
+        if (session == null) {
+            (id == null ? RestAnswers.NO_COOKIE : RestAnswers.NO_SESSION).answer(context);
+            return;
+        }
+        context.header(SET_COOKIE, cookie.empty());
+        context.future(() -> sessions.end(session)
+                .thenApply(first -> first ? RestAnswers.session(200, "") : RestAnswers.NO_SESSION)
+                .completeOnTimeout(RestAnswers.LATE, HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS)
+                .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
+    }
+
+    /** Locks if the lock is free. With {@code wait_timeout_seconds}, which the original ignores, waits for it. */
+    private CompletableFuture<Answer> lock(Context context, RestSession session, JsonBody body) {
+        String name = body.text(Field.NAME);
+        int size = Objects.requireNonNullElse(body.number(Field.SIZE), 1);
+        int lease = Objects.requireNonNullElse(body.number(Field.LOCK_TIMEOUT), 0);
+        Integer wait = body.number(Field.WAIT_TIMEOUT);
+        if (wait != null) {
+            LockRequest.Builder request = LockRequest.newBuilder().setName(name).setSize(size);
+            request.setLockTimeoutSeconds(lease).setWaitTimeoutSeconds(wait);
+            return RestWait.lock(context, sessions, session, request.build());
+        }
+        TryLockRequest request = TryLockRequest.newBuilder()
+                .setName(name)
+                .setSize(size)
+                .setLockTimeoutSeconds(lease)
+                .build();
+        Question<LockResponse> question = (ldlm, reply) -> ldlm.tryLock(request, reply)::cancelled;
+        return sessions.ask(session, question, JsonText::of, threads(context));
+    }
+
+    private static Question<UnlockResponse> unlock(JsonBody body) {
+        UnlockRequest request = UnlockRequest.newBuilder()
+                .setName(body.text(Field.NAME))
+                .setKey(body.text(Field.KEY))
+                .build();
+        return (session, reply) -> {
+            session.unlock(request, reply);
+            return () -> {};
+        };
+    }
+
+    private static Question<LockResponse> renew(JsonBody body) {
+        Integer lease = body.number(Field.LOCK_TIMEOUT);
+        RenewRequest request = RenewRequest.newBuilder()
+                .setName(body.text(Field.NAME))
+                .setKey(body.text(Field.KEY))
+                .setLockTimeoutSeconds(lease == null ? 0 : lease)
+                .build();
+        return (session, reply) -> {
+            session.renew(request, reply);
+            return () -> {};
+        };
+    }
+
+    /** Returns an endpoint that passes requests with the given fields to the engine. */
+    private <T> Handler engine(Set<Field> fields, Function<JsonBody, Question<T>> question, Function<T, Answer> form) {
+        return endpoint(
+                fields,
+                (context, session, body) -> sessions.ask(session, question.apply(body), form, threads(context)));
+    }
+
+    /** Answers a request whose body has arrived. */
+    private interface Endpoint {
+        CompletableFuture<Answer> answer(Context context, RestSession session, JsonBody body);
+    }
+
+    private Handler endpoint(Set<Field> fields, Endpoint endpoint) {
+        return context -> {
+            RestSession session = Objects.requireNonNull(context.attribute(SESSION));
+            context.future(() -> bodies.read(Call.jetty(context), BODY_RULES)
+                    .thenCompose(utf8 -> endpoint.answer(context, session, JsonBody.read(utf8, fields)))
+                    .thenAccept(answer -> answer.answer(context)));
+        };
+    }
+}

@@ -1,0 +1,51 @@
+package io.claviger.server.http.locks;
+
+import io.claviger.server.http.route.Bodies;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.Requester;
+import io.claviger.server.security.Network;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import java.util.concurrent.CompletableFuture;
+import org.eclipse.jetty.server.Request;
+
+/** Runs the calls of {@link LockApi} and {@link RecordApi}. No thread waits for a body, the engine or a lock. */
+final class Calls {
+    private final Bodies bodies;
+
+    /** Reads a call and passes it to the engine. */
+    interface Endpoint {
+        /** @throws BadBodyException if the call is not valid */
+        CompletableFuture<Outcome> call(Context context, Requester from, byte[] body);
+    }
+
+    Calls(Bodies bodies) {
+        this.bodies = bodies;
+    }
+
+    /**
+     * Returns the handler of an endpoint.
+     *
+     * @param field what the body is, for the answer if it is too long
+     */
+    Handler handler(String field, int maxBytes, Endpoint endpoint) {
+        String tooLarge = "the " + field + " is longer than " + maxBytes + " bytes, the most allowed";
+        Bodies.Rules rules = new Bodies.Rules(
+                maxBytes,
+                Problem.TOO_LARGE.in(field, tooLarge).answer(),
+                Problem.MALFORMED_REQUEST.answer("the body is truncated"),
+                Problem.OVERLOADED.answer("too many calls are unfinished. Repeat this one"));
+        return context -> {
+            Request request = Call.jetty(context);
+            context.future(() -> bodies.read(request, rules)
+                    .thenCompose(body -> endpoint.call(context, requester(context), body))
+                    .thenAcceptAsync(outcome -> Outcomes.send(outcome, context), request.getContext()));
+        };
+    }
+
+    private static Requester requester(Context context) {
+        Call call = Call.of(context);
+        return new Requester(call.caller(), call.ip(), Network.of(call.client()));
+    }
+}

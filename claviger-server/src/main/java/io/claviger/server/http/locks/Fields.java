@@ -1,0 +1,199 @@
+package io.claviger.server.http.locks;
+
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import io.claviger.engine.Limits;
+import io.claviger.server.http.route.JsonSyntax;
+import java.io.IOException;
+import java.io.StringReader;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import org.eclipse.jetty.util.UrlEncoded;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of a JSON body or the parameters of a query, in the API for locks and records. Nothing is ignored: a lock
+ * with a misspelt time to live would end too early. Every method throws a {@link BadBodyException} that names the field.
+ */
+final class Fields {
+    private static final int MAX_SHOWN = 64;
+    private static final int NANO_DIGITS = 9;
+
+    /** The smallest number of seconds that is not 0. */
+    private static final BigDecimal NANOSECOND = BigDecimal.ONE.movePointLeft(NANO_DIGITS);
+
+    private final List<String> known;
+    private final String kind;
+    private final Map<String, Value> values = new HashMap<>();
+
+    /** @param type the type in JSON; null for a parameter, which has none */
+    private record Value(@Nullable JsonToken type, String text) {}
+
+    private Fields(List<String> known, String kind) {
+        this.known = known;
+        this.kind = kind;
+    }
+
+    /** Reads a JSON object. An empty body has no fields, and null means absent. */
+    static Fields ofJson(byte[] utf8, List<String> known) {
+        Fields fields = new Fields(known, "field");
+        String text = JsonSyntax.decode(utf8).orElseThrow(() -> Problem.INVALID_JSON.because("the body is not UTF-8"));
+        if (text.startsWith("\uFEFF")) {
+            throw Problem.INVALID_JSON.because("the body starts with a byte order mark. Save it as UTF-8 without one");
+        }
+        if (!text.isBlank()) {
+            JsonReader reader = new JsonReader(new StringReader(text));
+            reader.setStrictness(Strictness.STRICT);
+            try {
+                fields.readObject(reader);
+            } catch (IOException | IllegalStateException broken) {
+                throw Problem.INVALID_JSON.because(JsonSyntax.describe(broken));
+            }
+        }
+        return fields;
+    }
+
+    /** Reads the query of a URL; null if it has none. */
+    static Fields ofQuery(@Nullable String query, List<String> known) {
+        Fields fields = new Fields(known, "parameter");
+        if (query != null) {
+            decode(query, "the query", (name, value) -> fields.add(name, new Value(null, value)));
+        }
+        return fields;
+    }
+
+    /** Passes on the pairs of a text such as {@code a=1&b=2}. */
+    static void decode(String encoded, String what, BiConsumer<String, String> pairs) {
+        try {
+            // Jetty puts this character in the place of bytes that are not UTF-8.
+            if (encoded.indexOf('\uFFFD') >= 0) {
+                throw new IllegalArgumentException("not UTF-8");
+            }
+            UrlEncoded.decodeTo(encoded, pairs, StandardCharsets.UTF_8);
+        } catch (IllegalArgumentException malformed) {
+            throw Problem.MALFORMED_REQUEST.because(what + " is not percent-encoded UTF-8. Write % as %25");
+        }
+    }
+
+    private void readObject(JsonReader reader) throws IOException {
+        if (reader.peek() != JsonToken.BEGIN_OBJECT) {
+            throw Problem.INVALID_JSON.because("the body must be a JSON object");
+        }
+        reader.beginObject();
+        while (reader.hasNext()) {
+            String name = reader.nextName();
+            JsonToken type = reader.peek();
+            if (type == JsonToken.STRING || type == JsonToken.NUMBER) {
+                add(name, new Value(type, reader.nextString()));
+            } else {
+                add(name, new Value(type, ""));
+                reader.skipValue();
+            }
+        }
+        reader.endObject();
+        if (reader.peek() != JsonToken.END_DOCUMENT) {
+            throw new IOException("more than one object");
+        }
+    }
+
+    private void add(String name, Value value) {
+        if (!known.contains(name)) {
+            String shown = name.codePoints()
+                    .limit(MAX_SHOWN)
+                    .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                    .toString();
+            String allowed = known.isEmpty() ? "This call takes none" : "Use: " + String.join(", ", known);
+            throw Problem.UNKNOWN_FIELD.in(shown, "unknown " + kind + " '" + shown + "'. " + allowed);
+        }
+        if (values.put(name, value) != null) {
+            throw Problem.DUPLICATE_FIELD.in(name, name + " is given twice. Give it once");
+        }
+    }
+
+    boolean has(String field) {
+        Value value = values.get(field);
+        return value != null && value.type() != JsonToken.NULL;
+    }
+
+    /** Returns a text that must be there, and must not be empty. */
+    String required(String field, int maxLength) {
+        if (!has(field)) {
+            throw Problem.MISSING_FIELD.in(field, "the " + kind + " " + field + " is missing");
+        }
+        String text = text(field, maxLength);
+        if (text.isEmpty()) {
+            throw Problem.INVALID_VALUE.in(field, field + " must not be empty");
+        }
+        return text;
+    }
+
+    /** Returns a text; empty if it is absent. */
+    String text(String field, int maxLength) {
+        String text = find(field, JsonToken.STRING, "a string").orElse("");
+        if (text.length() > maxLength) {
+            throw Problem.INVALID_VALUE.in(field, field + " is longer than " + maxLength + " characters");
+        }
+        if (!Limits.isWellFormed(text, maxLength)) {
+            throw Problem.INVALID_VALUE.in(field, field + " has an unpaired surrogate. Send well-formed Unicode");
+        }
+        return text;
+    }
+
+    /** Returns one of some words; empty if the field is absent. */
+    Optional<String> choice(String field, String... words) {
+        Optional<String> word = find(field, JsonToken.STRING, "a string");
+        if (word.isPresent() && !List.of(words).contains(word.get())) {
+            throw Problem.INVALID_VALUE.in(field, field + " must be " + String.join(" or ", words));
+        }
+        return word;
+    }
+
+    /** Returns a whole number from 1; 1 if it is absent. */
+    int count(String field, int most) {
+        String range = "a whole number from 1 to " + most;
+        BigDecimal number = number(field, 1, most, range).orElse(BigDecimal.ONE);
+        if (number.stripTrailingZeros().scale() > 0) {
+            throw Problem.INVALID_VALUE.in(field, field + " must be " + range);
+        }
+        return number.intValue();
+    }
+
+    /** Returns a number of seconds as nanoseconds, rounded up. */
+    long nanos(String field, long leastSeconds, long mostSeconds, long defaultSeconds) {
+        String range = "a number of seconds from " + leastSeconds + " to " + mostSeconds;
+        BigDecimal seconds = number(field, leastSeconds, mostSeconds, range).orElse(BigDecimal.valueOf(defaultSeconds));
+        // Rounding takes time in proportion to the exponent, which can be a billion.
+        return seconds.signum() == 0
+                ? 0
+                : seconds.max(NANOSECOND)
+                        .movePointRight(NANO_DIGITS)
+                        .setScale(0, RoundingMode.UP)
+                        .longValueExact();
+    }
+
+    private Optional<BigDecimal> number(String field, long least, long most, String range) {
+        return find(field, JsonToken.NUMBER, range + ", without quotes")
+                .map(text -> JsonSyntax.number(text)
+                        .filter(number -> number.compareTo(BigDecimal.valueOf(least)) >= 0
+                                && number.compareTo(BigDecimal.valueOf(most)) <= 0)
+                        .orElseThrow(() -> Problem.INVALID_VALUE.in(field, field + " must be " + range)));
+    }
+
+    private Optional<String> find(String field, JsonToken type, String expected) {
+        Value value = values.get(field);
+        if (value == null || value.type() == JsonToken.NULL) {
+            return Optional.empty();
+        }
+        if (value.type() != null && value.type() != type) {
+            throw Problem.WRONG_TYPE.in(field, field + " must be " + expected);
+        }
+        return Optional.of(value.text());
+    }
+}

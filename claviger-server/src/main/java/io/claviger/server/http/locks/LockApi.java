@@ -1,0 +1,182 @@
+package io.claviger.server.http.locks;
+
+import static io.javalin.http.HandlerType.DELETE;
+import static io.javalin.http.HandlerType.GET;
+import static io.javalin.http.HandlerType.HEAD;
+import static io.javalin.http.HandlerType.POST;
+import static io.javalin.http.HandlerType.PUT;
+
+import io.claviger.engine.Limits;
+import io.claviger.server.http.route.Access;
+import io.claviger.server.http.route.BadBodyException;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.WaitingCall;
+import io.claviger.server.requests.LockRequests;
+import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.Requester;
+import io.claviger.server.requests.Terms;
+import io.claviger.server.requests.Wait;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import io.javalin.http.HandlerType;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+
+/** The endpoints of requests for locks. A path contains the secret id of its request, so it must never be logged. */
+final class LockApi {
+    static final String PATH = "/api/v1/requests";
+
+    private static final String RENEW = "/renew";
+    private static final Pattern ID = Pattern.compile("[A-Za-z0-9_-]{16,128}");
+    private static final Pattern PUNCTUATION = Pattern.compile("[^A-Za-z0-9]");
+    private static final List<String> FIELDS = List.of(
+            "name", "ttl_seconds", "wait_seconds", "capacity", "permits", "mode", "at_least_seconds", "label", "actor");
+
+    private static final long DEFAULT_TTL_SECONDS = 30;
+
+    /** The longest lease and minimum time: a week. */
+    private static final long MAX_TTL_SECONDS = 604_800;
+
+    /** The longest wait of one call. It is below the 60 s after which proxies usually give up. */
+    private static final long MAX_WAIT_SECONDS = 30;
+
+    /** The longest label and actor. */
+    private static final int MAX_LABEL_LENGTH = 256;
+
+    private final LockRequests requests;
+    private final Calls calls;
+
+    LockApi(LockRequests requests, Calls calls) {
+        this.requests = requests;
+        this.calls = calls;
+    }
+
+    List<Route> routes() {
+        // The variable with the id was empty.
+        Handler withoutId = context -> {
+            throw invalidId();
+        };
+        return List.of(
+                route(PUT, "", this::put),
+                route(GET, "", this::get),
+                // By default, Javalin answers HEAD with 200 and asks nobody.
+                route(HEAD, "", this::get),
+                route(DELETE, "", this::delete),
+                route(POST, RENEW, this::renew),
+                new Route(PUT, PATH + "/", Access.PRIVATE, withoutId),
+                new Route(DELETE, PATH + "/", Access.PRIVATE, withoutId));
+    }
+
+    private Route route(HandlerType method, String afterId, Calls.Endpoint endpoint) {
+        Handler handler = calls.handler("body", HttpLimits.MAX_BODY_BYTES, endpoint);
+        return new Route(method, PATH + "/{id}" + afterId, Access.PRIVATE, handler);
+    }
+
+    private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
+        String id = id(context);
+        Fields.ofQuery(context.queryString(), List.of());
+        Fields fields = json(context, body, FIELDS);
+        Terms terms = terms(fields);
+        if (isMadeOf(id, terms.name())) {
+            throw Problem.INVALID_ID.in(
+                    "id",
+                    "the id in the path is the name of the lock, so all jobs that use it would hold the lock together."
+                            + " Use a new UUID for each request");
+        }
+        return requests.put(from, id, terms, wait(context, fields, "wait_seconds"));
+    }
+
+    /** Returns whether an id is a name, perhaps in another case or with other punctuation. */
+    private static boolean isMadeOf(String id, String name) {
+        if (id.length() != name.length()) {
+            return false;
+        }
+        return PUNCTUATION
+                .matcher(id)
+                .replaceAll("-")
+                .equalsIgnoreCase(PUNCTUATION.matcher(name).replaceAll("-"));
+    }
+
+    private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
+        String id = id(context);
+        return requests.get(from, id, wait(context, query(context, body, "wait"), "wait"));
+    }
+
+    private CompletableFuture<Outcome> renew(Context context, Requester from, byte[] body) {
+        String id = id(context);
+        query(context, body);
+        return requests.renew(from, id);
+    }
+
+    private CompletableFuture<Outcome> delete(Context context, Requester from, byte[] body) {
+        String id = id(context);
+        Optional<String> unused = query(context, body, "unused").choice("unused", "true", "false");
+        return requests.delete(from, id, unused.equals(Optional.of("true")));
+    }
+
+    private static String id(Context context) {
+        String rest = context.path().substring(PATH.length() + 1);
+        String id = rest.endsWith(RENEW) ? rest.substring(0, rest.length() - RENEW.length()) : rest;
+        if (!ID.matcher(id).matches()) {
+            throw invalidId();
+        }
+        return id;
+    }
+
+    private static BadBodyException invalidId() {
+        return Problem.INVALID_ID.in(
+                "id",
+                "the id in the path must have 16 to 128 letters, digits, - and _. Use a new UUID for each request, and"
+                        + " put the name of the lock into the body");
+    }
+
+    /** Returns the parameters of a call that has no fields in its body. */
+    private static Fields query(Context context, byte[] body, String... known) {
+        json(context, body, List.of());
+        return Fields.ofQuery(context.queryString(), List.of(known));
+    }
+
+    private static Fields json(Context context, byte[] body, List<String> known) {
+        String type = body.length == 0 ? null : context.header("Content-Type");
+        if (type != null && type.toLowerCase(Locale.ROOT).contains("form")) {
+            throw Problem.UNSUPPORTED_MEDIA_TYPE.in(
+                    "Content-Type",
+                    "the body is sent as a form, but must be JSON. Set Content-Type: application/json, or use --json"
+                            + " instead of -d with curl");
+        }
+        return Fields.ofJson(body, known);
+    }
+
+    private static Terms terms(Fields fields) {
+        String name = fields.required("name", Limits.MAX_NAME_LENGTH);
+        int capacity = fields.count("capacity", Integer.MAX_VALUE);
+        int permits = fields.count("permits", capacity);
+        Optional<String> mode = fields.choice("mode", "read", "write");
+        if (mode.isPresent()) {
+            if (fields.has("capacity") || fields.has("permits")) {
+                throw Problem.INVALID_VALUE.in(
+                        "mode",
+                        "mode is for readers and writers, and capacity and permits are for semaphores. Omit one");
+            }
+            capacity = Limits.READ_WRITE_CAPACITY;
+            permits = mode.get().equals("read") ? 1 : capacity;
+        }
+        return new Terms(
+                name,
+                permits,
+                capacity,
+                fields.nanos("ttl_seconds", 1, MAX_TTL_SECONDS, DEFAULT_TTL_SECONDS),
+                fields.nanos("at_least_seconds", 0, MAX_TTL_SECONDS, 0),
+                fields.text("label", MAX_LABEL_LENGTH),
+                fields.text("actor", MAX_LABEL_LENGTH));
+    }
+
+    private static Wait wait(Context context, Fields fields, String field) {
+        long nanos = fields.nanos(field, 0, MAX_WAIT_SECONDS, 0);
+        return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCall.admission(context));
+    }
+}

@@ -1,0 +1,187 @@
+package io.claviger.server.http.locks;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.LockView;
+import io.claviger.engine.RecordView;
+import io.claviger.engine.Rejection;
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.requests.Outcome;
+import io.claviger.spi.Refusals;
+import io.javalin.http.Context;
+import java.math.BigDecimal;
+import java.util.List;
+
+/** Sends the outcome of a call for a lock or a record. For a lock, only the status 200 means that it is held. */
+final class Outcomes {
+    private static final String ETAG = "ETag";
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    /** Unlike a queued request, one at a limit has no place. A client that repeats it must not do so at once. */
+    private static final String LIMIT_PAUSE_SECONDS = "5";
+
+    private Outcomes() {}
+
+    static void send(Outcome outcome, Context context) {
+        if (outcome instanceof Outcome.Held held) {
+            JsonObject body = state("held", held.name());
+            body.addProperty("token", held.token());
+            body.addProperty("valid_seconds", seconds(held.validNanos()));
+            new Answer(200, Answer.JSON, body + "\n").answer(context);
+        } else if (outcome instanceof Outcome.Queued queued) {
+            context.header("Retry-After", "0");
+            new Answer(429, Answer.JSON, queued(queued) + "\n").answer(context);
+        } else if (outcome instanceof Outcome.Busy busy) {
+            busy(busy).answer(context);
+        } else if (outcome instanceof Outcome.Refused refused) {
+            refused(refused.reply(), context).answer(context);
+        } else if (outcome instanceof Outcome.Found found) {
+            send(found.record(), context);
+        } else if (outcome instanceof Outcome.Written written) {
+            noContent(context.header(ETAG, tag(written.version())));
+        } else if (outcome instanceof Outcome.Mismatch mismatch) {
+            mismatch(mismatch.version()).answer(context);
+        } else if (outcome == Outcome.Plain.DONE) {
+            noContent(context);
+        } else {
+            failure((Outcome.Plain) outcome).answer(context);
+        }
+    }
+
+    private static JsonObject state(String state, String name) {
+        JsonObject body = new JsonObject();
+        body.addProperty("state", state);
+        body.addProperty("name", name);
+        return body;
+    }
+
+    private static JsonObject queued(Outcome.Queued queued) {
+        String state = queued.ready() ? "ready" : "queued";
+        JsonObject body = state(state, queued.name());
+        body.addProperty("code", state);
+        body.addProperty(
+                "message",
+                queued.ready()
+                        ? "the lock is not held yet. Repeat the PUT within 10 s to take it"
+                        : "the request is in the queue. Repeat the PUT to keep its place");
+        return body;
+    }
+
+    private static Answer busy(Outcome.Busy busy) {
+        JsonObject body = Problem.BUSY.body("the lock is taken. To wait for it, set wait_seconds");
+        body.addProperty("state", "busy");
+        body.addProperty("name", busy.name());
+        JsonArray holders = new JsonArray();
+        for (LockView.ClaimView claim : busy.lock().map(LockView::holders).orElse(List.of())) {
+            JsonObject holder = new JsonObject();
+            holder.addProperty("label", claim.label());
+            holder.addProperty("token", claim.token());
+            holder.addProperty("permits", claim.permits());
+            holder.addProperty("held_seconds", claim.seconds());
+            holders.add(holder);
+        }
+        body.add("holders", holders);
+        body.addProperty("waiting", busy.lock().map(LockView::waiting).orElse(0));
+        return Problem.BUSY.answer(body);
+    }
+
+    private static void send(RecordView record, Context context) {
+        if (record.leftNanos() != Long.MAX_VALUE) {
+            context.header("Claviger-TTL", seconds(record.leftNanos()).toString());
+        }
+        context.header(ETAG, tag(record.version()))
+                .header("X-Content-Type-Options", "nosniff")
+                .contentType("application/octet-stream")
+                .result(record.value().toArray());
+    }
+
+    private static Answer mismatch(long version) {
+        JsonObject body = Problem.VERSION_MISMATCH.body(
+                version == Command.ABSENT
+                        ? "the record does not exist. Nothing was changed"
+                        : "the record has the version " + version + ". Nothing was changed");
+        body.addProperty("version", version);
+        return Problem.VERSION_MISMATCH.answer(body);
+    }
+
+    private static void noContent(Context context) {
+        context.status(204).res().setContentType(null);
+    }
+
+    private static Answer failure(Outcome.Plain outcome) {
+        return switch (outcome) {
+            case LOST -> Problem.LOST.answer("the request has expired, or never existed. Stop the work under its lock");
+            case REVOKED ->
+                Problem.REVOKED.answer("an administrator has revoked the lock. Stop the work, then DELETE the request");
+            case RELEASED -> Problem.RELEASED.answer("the request was deleted. Use a new id for each request");
+            case NOT_HELD -> Problem.NOT_HELD.answer("the request does not hold its lock yet. Repeat its PUT");
+            case OTHER_TERMS ->
+                Problem.OTHER_FIELDS.answer("this id belongs to a request with other fields. Only wait_seconds may"
+                        + " change. Use a new id for each request");
+            case NO_RECORD -> Problem.NO_RECORD.answer("the record does not exist");
+            case OTHER_WRITE ->
+                Problem.KEY_REUSED.answer(
+                        "this Idempotency-Key belongs to another write. Use a new key for each write");
+            case TOO_MANY_WAITING ->
+                Problem.OVERLOADED.answer("too many calls are waiting. The request stays as it is. Repeat the call");
+            case UNANSWERED ->
+                Problem.UNAVAILABLE.answer(
+                        "the server could not finish the call, which has perhaps taken effect. Repeat it");
+            case DONE -> throw new IllegalArgumentException("not a failure");
+        };
+    }
+
+    private static Answer refused(Event.Reply reply, Context context) {
+        if (reply instanceof Event.Deadlock deadlock) {
+            return deadlock(deadlock.cycle());
+        }
+        Event.Rejected rejected = (Event.Rejected) reply;
+        if (rejected.isNotAllowed()) {
+            return Problem.NOT_ALLOWED.answer(rejected.denial());
+        }
+        if (rejected.isAtLimit()) {
+            context.header("Retry-After", LIMIT_PAUSE_SECONDS);
+            return Problem.LIMIT_REACHED.answer(rejected.denial());
+        }
+        Rejection reason = rejected.reason();
+        return switch (reason) {
+            case CAPACITY_MISMATCH ->
+                Problem.OTHER_CAPACITY.answer(
+                        "the lock is in use with another capacity or mode. All requests for a name must agree on it");
+            case NOT_HOLDING ->
+                Problem.NOT_HOLDING.answer(
+                        "the lock in Claviger-Fence is not held with this token. Nothing was changed");
+            case NO_STORAGE -> Problem.DISK_FULL.answer(Refusals.describe(reason));
+            case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(Refusals.describe(reason));
+            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(Refusals.describe(reason));
+            case TOO_MANY_WAITERS -> Problem.OVERLOADED.answer("the queue of the lock is full. Try again later");
+            default -> Problem.INVALID_VALUE.answer("the request was refused: " + Refusals.describe(reason));
+        };
+    }
+
+    private static Answer deadlock(List<Event.Wait> cycle) {
+        JsonObject body =
+                Problem.DEADLOCK.body("the request would wait forever. Take locks in the same order in all jobs");
+        JsonArray waits = new JsonArray();
+        for (Event.Wait wait : cycle) {
+            JsonObject step = new JsonObject();
+            step.addProperty("actor", wait.actor());
+            step.addProperty("name", wait.name());
+            waits.add(step);
+        }
+        body.add("cycle", waits);
+        return Problem.DEADLOCK.answer(body);
+    }
+
+    private static String tag(long version) {
+        return "\"" + version + "\"";
+    }
+
+    /** Returns seconds, rounded down to milliseconds, without needless zeros. */
+    private static BigDecimal seconds(long nanos) {
+        BigDecimal seconds = BigDecimal.valueOf(nanos / NANOS_PER_MILLI, 3).stripTrailingZeros();
+        return seconds.scale() < 0 ? seconds.setScale(0) : seconds;
+    }
+}

@@ -1,0 +1,165 @@
+package io.claviger.server.http.locks;
+
+import static io.javalin.http.HandlerType.DELETE;
+import static io.javalin.http.HandlerType.GET;
+import static io.javalin.http.HandlerType.HEAD;
+import static io.javalin.http.HandlerType.PUT;
+
+import io.claviger.engine.Bytes;
+import io.claviger.engine.Command;
+import io.claviger.engine.Guard;
+import io.claviger.engine.Limits;
+import io.claviger.server.http.route.Access;
+import io.claviger.server.http.route.Call;
+import io.claviger.server.http.route.Route;
+import io.claviger.server.requests.Outcome;
+import io.claviger.server.requests.RecordRequests;
+import io.claviger.server.requests.RecordWrite;
+import io.claviger.server.requests.Requester;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
+
+/** The endpoints of records. The key is a parameter, because proxies change the slashes and dots of a path. */
+final class RecordApi {
+    private static final String PATH = "/api/v1/record";
+
+    private static final String IF_MATCH = "If-Match";
+    private static final String IF_NONE_MATCH = "If-None-Match";
+    private static final String FENCE = "Claviger-Fence";
+    private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
+
+    private static final List<String> WRITE_HEADERS = List.of(IF_MATCH, IF_NONE_MATCH, FENCE, IDEMPOTENCY_KEY);
+
+    /** The headers with which a client means to restrict or change a write, also in wrong spellings. */
+    private static final Pattern MEANT_FOR_WRITE =
+            Pattern.compile("(?i)(x[-_])?(claviger.*|if[-_]?(none[-_]?)?match|if-unmodified-since|etag|idempotency.*)"
+                    + "|content-(range|encoding)");
+
+    private static final String NUMBER = "[1-9][0-9]{0,15}";
+
+    /** A proxy that compresses makes a tag weak, and shells drop its quotes. The version is exact in any case. */
+    private static final Pattern TAG = Pattern.compile("(?:W/(?=\"))?(\"?)(" + NUMBER + ")\\1");
+
+    private static final Pattern TOKEN = Pattern.compile(NUMBER);
+    private static final Pattern KEY = Pattern.compile("[ -~]{1,255}");
+    private static final long MAX_TTL_SECONDS = TimeUnit.NANOSECONDS.toSeconds(Limits.MAX_LEASE_NANOS);
+
+    private final RecordRequests records;
+    private final Calls calls;
+
+    RecordApi(RecordRequests records, Calls calls) {
+        this.records = records;
+        this.calls = calls;
+    }
+
+    List<Route> routes() {
+        return List.of(
+                route(GET, this::get), route(HEAD, this::get), route(PUT, this::put), route(DELETE, this::delete));
+    }
+
+    private Route route(HandlerType method, Calls.Endpoint endpoint) {
+        return new Route(method, PATH, Access.PRIVATE, calls.handler("value", Limits.MAX_VALUE_BYTES, endpoint));
+    }
+
+    private CompletableFuture<Outcome> get(Context context, Requester from, byte[] body) {
+        return records.read(from, key(Fields.ofQuery(context.queryString(), List.of("key"))));
+    }
+
+    private CompletableFuture<Outcome> put(Context context, Requester from, byte[] body) {
+        Fields query = Fields.ofQuery(context.queryString(), List.of("key", "ttl"));
+        long ttlNanos = query.nanos("ttl", 0, MAX_TTL_SECONDS, 0);
+        if (ttlNanos == 0 && query.has("ttl")) {
+            throw Problem.INVALID_VALUE.in("ttl", "ttl must be above 0. Omit it for a record that never expires");
+        }
+        long expected = expected(context);
+        if (header(context, IF_NONE_MATCH).isPresent()) {
+            if (!header(context, IF_NONE_MATCH).equals(Optional.of("*")) || expected != Command.ANY_VERSION) {
+                throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "If-None-Match must be *, and excludes If-Match");
+            }
+            expected = Command.ABSENT;
+        }
+        Optional<Bytes> value = Optional.of(Bytes.copyOf(body));
+        return write(context, from, new RecordWrite(key(query), value, ttlNanos, expected, guard(context)));
+    }
+
+    private CompletableFuture<Outcome> delete(Context context, Requester from, byte[] body) {
+        String key = key(Fields.ofQuery(context.queryString(), List.of("key")));
+        Fields.ofJson(body, List.of());
+        if (header(context, IF_NONE_MATCH).isPresent()) {
+            throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
+        }
+        return write(context, from, new RecordWrite(key, Optional.empty(), 0, expected(context), guard(context)));
+    }
+
+    private CompletableFuture<Outcome> write(Context context, Requester from, RecordWrite write) {
+        Call.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
+        Optional<String> key = header(context, IDEMPOTENCY_KEY);
+        if (key.isEmpty()) {
+            return records.write(from, write);
+        }
+        if (!KEY.matcher(key.get()).matches()) {
+            throw Problem.INVALID_VALUE.in(
+                    IDEMPOTENCY_KEY, "Idempotency-Key must have 1 to 255 printable ASCII characters, such as a UUID");
+        }
+        return records.writeOnce(from, write, key.get());
+    }
+
+    /** HTTP ignores unknown headers. But a write with a misspelt guard or condition would take effect without it. */
+    private static void refuseIfIgnored(HttpField header) {
+        boolean changesNothing = header.getHeader() == HttpHeader.CONTENT_ENCODING
+                && header.getValue().equalsIgnoreCase("identity");
+        if (!changesNothing
+                && MEANT_FOR_WRITE.matcher(header.getName()).matches()
+                && WRITE_HEADERS.stream().noneMatch(header::is)) {
+            throw Problem.UNKNOWN_FIELD.in(
+                    header.getName(),
+                    "a write does not support the header " + header.getName() + ". It takes "
+                            + String.join(", ", WRITE_HEADERS) + ", the parameter ttl, and the whole value as it is."
+                            + " Nothing was changed");
+        }
+    }
+
+    private static String key(Fields query) {
+        return query.required("key", Limits.MAX_RECORD_KEY_LENGTH);
+    }
+
+    private static long expected(Context context) {
+        Optional<Matcher> tag = header(context, IF_MATCH).map(TAG::matcher);
+        if (tag.isPresent() && !tag.get().matches()) {
+            throw Problem.INVALID_VALUE.in(IF_MATCH, "If-Match must be one ETag of the record, such as \"42\"");
+        }
+        return tag.map(found -> Long.parseLong(found.group(2))).orElse(Command.ANY_VERSION);
+    }
+
+    private static Optional<Guard> guard(Context context) {
+        return header(context, FENCE).map(text -> {
+            List<String> parts = new ArrayList<>();
+            Fields.decode(text, FENCE, (name, token) -> Collections.addAll(parts, name, token));
+            if (parts.size() != 2
+                    || parts.get(0).isEmpty()
+                    || !TOKEN.matcher(parts.get(1)).matches()) {
+                throw Problem.INVALID_VALUE.in(FENCE, "Claviger-Fence must be one name=token, such as orders%2F7=42");
+            }
+            return new Guard(parts.get(0), Long.parseLong(parts.get(1)));
+        });
+    }
+
+    /** Returns a header that may appear once. A second one is refused, because it would be a condition that nothing checks. */
+    private static Optional<String> header(Context context, String name) {
+        List<String> values = Call.jetty(context).getHeaders().getValuesList(name);
+        if (values.size() > 1) {
+            throw Problem.DUPLICATE_FIELD.in(name, name + " is given twice. Give it once");
+        }
+        return values.stream().findFirst();
+    }
+}

@@ -1,0 +1,10 @@
+/**
+ * The HTTP API for locks and records, which {@link io.claviger.server.requests} implements. Start with
+ * {@code RequestsApi}.
+ *
+ * <p>Internal; may change in any release.
+ */
+@NullMarked
+package io.claviger.server.http.locks;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,185 @@
+package io.claviger.server.http.route;
+
+import io.claviger.server.security.Backlog;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.util.BufferUtil;
+import org.eclipse.jetty.util.thread.Scheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the bodies of requests as they arrive, so that slow clients do not occupy a thread, and limits their memory.
+ * Thread-safe.
+ *
+ * <ol>
+ *   <li>While a body arrives, it counts in the {@link Backlog}. If that is full, the body is dropped and refused.
+ *   <li>While the server works on a request, nothing can free its memory. So a long body needs room in a limit of its
+ *       own, or is refused.
+ *   <li>A request that takes longer waits for a lock, or for a client that does not read. It counts in the backlog
+ *       again. If that is full, its connection is closed.
+ * </ol>
+ */
+public final class Bodies {
+    /** The server keeps a body three times: as bytes, as text and as a parsed request. */
+    private static final int COPIES = 3;
+
+    /** The room for long bodies in progress, as a part of the backlog's limit. */
+    private static final int PART_OF_BACKLOG = 2;
+
+    private final Backlog backlog;
+    private final Duration work;
+    private final int roomBytes;
+    private final Semaphore room;
+
+    /**
+     * The rules of an endpoint.
+     *
+     * @param maxBytes the longest body
+     * @param tooLarge the answer to a longer one
+     * @param truncated the answer if a body does not arrive whole
+     * @param noRoom the answer if there is no memory for it
+     */
+    public record Rules(int maxBytes, Answer tooLarge, Answer truncated, Answer noRoom) {}
+
+    /** @param work how long the work on a request may take before it counts as waiting */
+    public Bodies(Backlog backlog, Duration work) {
+        this.backlog = backlog;
+        this.work = work;
+        this.roomBytes = (int) Math.min(Integer.MAX_VALUE, backlog.limitBytes() / PART_OF_BACKLOG);
+        this.room = new Semaphore(roomBytes);
+    }
+
+    /** Returns the body of a request. It fails with a {@link BadBodyException}. */
+    public CompletableFuture<byte[]> read(Request request, Rules rules) {
+        CompletableFuture<byte[]> body = new CompletableFuture<>();
+        Reader reader = new Reader(request, rules, body);
+        Request.addCompletionListener(request, failure -> reader.finish());
+        reader.read();
+        return body;
+    }
+
+    private record Arriving(ByteArrayOutputStream bytes, CompletableFuture<byte[]> body) {}
+
+    /**
+     * Reads and counts one body. Jetty may keep this object as long as the connection. It takes no lock, because
+     * counting may end other requests on the same thread.
+     */
+    private final class Reader {
+        private final Request request;
+        private final ConnectionMetaData connection;
+        private final Rules rules;
+        private final Backlog.Part part;
+
+        /** The only reference to the body. The thread that removes it decides the outcome. */
+        private final AtomicReference<@Nullable Arriving> arriving;
+
+        private final AtomicInteger takenRoom = new AtomicInteger();
+        private volatile Scheduler.@Nullable Task endOfWork;
+        private volatile boolean isFinished;
+
+        Reader(Request request, Rules rules, CompletableFuture<byte[]> body) {
+            this.request = request;
+            this.connection = request.getConnectionMetaData();
+            this.rules = rules;
+            this.arriving = new AtomicReference<>(new Arriving(new ByteArrayOutputStream(), body));
+            Executor threads = request.getContext();
+            this.part = backlog.of(connection.getRemoteSocketAddress(), () -> evict(threads));
+        }
+
+        void read() {
+            for (Arriving now = arriving.get(); now != null; now = arriving.get()) {
+                Content.Chunk chunk = request.read();
+                if (chunk == null) {
+                    count(HttpLimits.UNFINISHED_BYTES + COPIES * now.bytes().size());
+                    request.demand(this::read);
+                    return;
+                }
+                if (Content.Chunk.isFailure(chunk)) {
+                    refuse(rules.truncated());
+                    return;
+                }
+                now.bytes().writeBytes(BufferUtil.toArray(chunk.getByteBuffer()));
+                chunk.release();
+                count(COPIES * now.bytes().size());
+                if (now.bytes().size() > rules.maxBytes()) {
+                    refuse(rules.tooLarge());
+                } else if (chunk.isLast()) {
+                    passOn();
+                }
+            }
+        }
+
+        private void refuse(Answer answer) {
+            Arriving dropped = arriving.getAndSet(null);
+            if (dropped != null) {
+                count(0);
+                dropped.body().completeExceptionally(new BadBodyException(answer));
+            }
+        }
+
+        private void passOn() {
+            Arriving whole = arriving.getAndSet(null);
+            if (whole == null) {
+                return;
+            }
+            int size = whole.bytes().size();
+            if (size <= HttpLimits.USUAL_BODY_BYTES || beginWork(COPIES * size)) {
+                whole.body().complete(whole.bytes().toByteArray());
+            } else {
+                whole.body().completeExceptionally(new BadBodyException(rules.noRoom()));
+            }
+        }
+
+        private void evict(Executor threads) {
+            Arriving dropped = arriving.getAndSet(null);
+            if (dropped == null) {
+                threads.execute(connection.getConnection().getEndPoint()::close);
+            } else {
+                // The task may wait long for a thread, so it must not refer to the bytes.
+                CompletableFuture<byte[]> body = dropped.body();
+                threads.execute(() -> body.completeExceptionally(new BadBodyException(rules.noRoom())));
+            }
+        }
+
+        private void count(int bytes) {
+            part.set(bytes);
+            if (isFinished) {
+                part.set(0);
+            }
+        }
+
+        private boolean beginWork(int bytes) {
+            count(0);
+            int needed = Math.min(bytes, roomBytes);
+            if (!room.tryAcquire(needed)) {
+                return false;
+            }
+            takenRoom.set(needed);
+            endOfWork = request.getComponents().getScheduler().schedule(() -> endWork(bytes), work);
+            return true;
+        }
+
+        private void endWork(int remainingBytes) {
+            room.release(takenRoom.getAndSet(0));
+            count(remainingBytes);
+        }
+
+        void finish() {
+            isFinished = true;
+            arriving.set(null);
+            Scheduler.Task timer = endOfWork;
+            if (timer != null) {
+                timer.cancel();
+            }
+            endWork(0);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.claviger.server.http.route;
+
+import io.claviger.server.access.Caller;
+import io.claviger.server.security.Places.Place;
+import io.javalin.http.Context;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
+
+/** The facts that the listener has found about a request, before its route runs. */
+public final class Call {
+    private static final String ATTRIBUTE = "claviger.call";
+
+    private final Api api;
+    private final Access access;
+    private final InetAddress client;
+    private final @Nullable Place place;
+    private volatile @Nullable Caller caller;
+
+    /** @param place null if the connection is over the limit */
+    public Call(Api api, Access access, InetAddress client, @Nullable Place place) {
+        this.api = api;
+        this.access = access;
+        this.client = client;
+        this.place = place;
+    }
+
+    /** Makes this the result of {@link #of}. */
+    public void attachTo(Context context) {
+        context.attribute(ATTRIBUTE, this);
+    }
+
+    /** Returns the call of a request. */
+    public static Call of(Context context) {
+        return Objects.requireNonNull(context.attribute(ATTRIBUTE));
+    }
+
+    /** Returns Jetty's object for a request. */
+    public static Request jetty(Context context) {
+        return ServletContextRequest.getServletContextRequest(context.req());
+    }
+
+    /** Returns the threads that may answer a request. */
+    public static Executor threads(Context context) {
+        return jetty(context).getContext();
+    }
+
+    /** Returns the API to which the path belongs. */
+    public Api api() {
+        return api;
+    }
+
+    /** Returns the checks of the path. */
+    public Access access() {
+        return access;
+    }
+
+    /** Returns the address under which the client counts in limits, also if it is not connected directly. It has no port. */
+    public InetSocketAddress client() {
+        return new InetSocketAddress(client, 0);
+    }
+
+    /** Returns the IP address of the client, for display. */
+    public String ip() {
+        return client.getHostAddress();
+    }
+
+    /** Returns whether the connection is within the limit. Only a {@link Access#PROBE} reaches its route otherwise. */
+    public boolean hasPlace() {
+        return place != null;
+    }
+
+    /** Returns the place of the connection. */
+    public Place place() {
+        return Objects.requireNonNull(place, "the connection is over the limit");
+    }
+
+    /** Returns the caller. A path that needs no password has none. */
+    public Caller caller() {
+        return Objects.requireNonNull(caller, "the request has no caller");
+    }
+
+    /** Records the identity that the request has proved. */
+    public void identified(Caller proved) {
+        caller = proved;
+    }
+}

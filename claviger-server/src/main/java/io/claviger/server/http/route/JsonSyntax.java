@@ -1,0 +1,56 @@
+package io.claviger.server.http.route;
+
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The strict rules for the text and the numbers of a JSON body, which all APIs share. */
+public final class JsonSyntax {
+    /** The format of a number. {@code BigDecimal} would also accept {@code +1} and the digits of other alphabets. */
+    private static final Pattern NUMBER = Pattern.compile("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
+
+    /**
+     * The longest text that is parsed as a number, because the time to parse digits grows with the square of their
+     * number.
+     */
+    private static final int MAX_NUMBER_LENGTH = 64;
+
+    /** The position of an error in gson's messages. The rest of such a message is about gson and not for the client. */
+    private static final Pattern PLACE = Pattern.compile("at line \\d+ column \\d+");
+
+    private JsonSyntax() {}
+
+    /** Returns the text of a body; empty if it is not UTF-8. */
+    public static Optional<String> decode(byte[] utf8) {
+        try {
+            return Optional.of(StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(utf8))
+                    .toString());
+        } catch (CharacterCodingException notUtf8) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns a number; empty if the text is none, or is far too large. */
+    public static Optional<BigDecimal> number(String spelled) {
+        try {
+            return spelled.length() <= MAX_NUMBER_LENGTH
+                            && NUMBER.matcher(spelled).matches()
+                    ? Optional.of(new BigDecimal(spelled))
+                    : Optional.empty();
+        } catch (NumberFormatException exponentTooLarge) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the message for a client whose body gson has refused. */
+    public static String describe(Exception broken) {
+        Matcher place = PLACE.matcher(String.valueOf(broken.getMessage()));
+        return "the body is not valid JSON" + (place.find() ? " " + place.group() : "");
+    }
+}

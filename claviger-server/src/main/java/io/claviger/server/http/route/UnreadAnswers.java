@@ -1,0 +1,35 @@
+package io.claviger.server.http.route;
+
+import io.claviger.server.security.Backlog;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.io.InputStream;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Request;
+
+/** Counts long answers in the {@link Backlog} until the client has read them. If it is full, the connection is closed. */
+public record UnreadAnswers(Backlog backlog) {
+
+    /** Counts the results of all routes. */
+    public void register(RoutesConfig routes) {
+        routes.after(this::countResult);
+    }
+
+    private void countResult(Context context) throws IOException {
+        InputStream result = context.resultInputStream();
+        if (result != null && result.available() > HttpLimits.SHORT_ANSWER) {
+            count(context, result.available());
+        }
+    }
+
+    /** Counts an answer that a route writes itself. */
+    public void count(Context context, long bytes) {
+        Request request = Call.jetty(context);
+        ConnectionMetaData connection = request.getConnectionMetaData();
+        Backlog.Part unread = backlog.of(
+                connection.getRemoteSocketAddress(), connection.getConnection().getEndPoint()::close);
+        Request.addCompletionListener(request, failure -> unread.set(0));
+        unread.set(bytes);
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.server.http.admin;
+
+import org.jspecify.annotations.NullMarked;

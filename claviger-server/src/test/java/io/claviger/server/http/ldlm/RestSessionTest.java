@@ -1,0 +1,127 @@
+package io.claviger.server.http.ldlm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.engine.OwnerKey;
+import io.claviger.protocol.ldlm.LockResponse;
+import io.claviger.protocol.ldlm.TryLockRequest;
+import io.claviger.server.LdlmConfig;
+import io.claviger.server.access.Caller;
+import io.claviger.server.gate.Gate;
+import io.claviger.server.history.History;
+import io.claviger.server.http.route.Answer;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.ldlm.LdlmSessions;
+import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.VolatileSequencer;
+import io.netty.util.concurrent.DefaultEventExecutor;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the expiry of REST sessions without a real clock. */
+class RestSessionTest {
+    private static final long IDLE = 100;
+
+    private final DefaultEventExecutor executor = new DefaultEventExecutor();
+    private final MachineLoop loop = new MachineLoop(executor);
+
+    /** The engine learns of a session with its first request. These tests send none. */
+    private final LdlmSessions ldlm = new LdlmSessions(
+            new Gate(unused(), new History()), loop, () -> 1, () -> new OwnerKey(1, 1), LdlmConfig.DEFAULT);
+
+    private final RestSession session = new RestSession(
+            "id", Caller.UNRESTRICTED, ldlm.newSession(Caller.UNRESTRICTED, "test", "", () -> {}), IDLE, 0);
+
+    @AfterEach
+    void stop() {
+        executor.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5_000);
+    }
+
+    private static Sequencer unused() {
+        return (Sequencer) Proxy.newProxyInstance(
+                Sequencer.class.getClassLoader(), new Class<?>[] {Sequencer.class}, (proxy, method, arguments) -> {
+                    throw new AssertionError("not to be asked: " + method);
+                });
+    }
+
+    @Test
+    void anUnusedSessionRunsOutAfterTheIdleTime() {
+        assertThat(session.endIfExpired(99)).isFalse();
+        assertThat(session.isEnded()).isFalse();
+        assertThat(session.endIfExpired(100)).isTrue();
+        assertThat(session.isEnded()).isTrue();
+        assertThat(session.begin()).isFalse();
+        assertThat(session.end()).isFalse();
+    }
+
+    @Test
+    void theIdleTimeBeginsWhenTheLastRequestIsOver() {
+        assertThat(session.begin()).isTrue();
+        assertThat(session.begin()).isTrue();
+        session.finish(50);
+        assertThat(session.endIfExpired(400)).isFalse();
+        session.finish(500);
+        assertThat(session.endIfExpired(599)).isFalse();
+        assertThat(session.endIfExpired(600)).isTrue();
+    }
+
+    @Test
+    void aSessionEndsOnce() {
+        assertThat(session.end()).isTrue();
+        assertThat(session.end()).isFalse();
+        assertThat(session.endIfExpired(1_000)).isFalse();
+    }
+
+    @Test
+    void ifThereAreTooManyANewSessionReplacesTheOneWithoutLocksThatWasUnusedLongest() {
+        Sequencer sequencer = new VolatileSequencer(executor);
+        AtomicLong ids = new AtomicLong();
+        LdlmSessions working = new LdlmSessions(
+                new Gate(sequencer, new History()),
+                loop,
+                ids::incrementAndGet,
+                () -> new OwnerKey(1, ids.get()),
+                LdlmConfig.DEFAULT);
+        RestSessions sessions = new RestSessions(loop, working, Duration.ofMinutes(10));
+        List<RestSession> first =
+                Stream.generate(() -> created(sessions)).limit(3).toList();
+        lock(sessions, first.get(0));
+        for (int i = first.size(); i < HttpLimits.MAX_SESSIONS; i++) {
+            created(sessions);
+        }
+        assertThat(sessions.find(Caller.UNRESTRICTED, first.get(1).id())).isNotNull();
+
+        created(sessions);
+
+        assertThat(first).extracting(RestSession::isEnded).containsExactly(false, false, true);
+        sequencer.close();
+    }
+
+    private static RestSession created(RestSessions sessions) {
+        return sessions.create(Caller.UNRESTRICTED, "test")
+                .toCompletableFuture()
+                .join()
+                .orElseThrow();
+    }
+
+    private void lock(RestSessions sessions, RestSession owner) {
+        Answer answer = sessions.<LockResponse>ask(
+                        owner,
+                        (ldlmSession, reply) -> {
+                            ldlmSession.tryLock(
+                                    TryLockRequest.newBuilder().setName("a").build(), reply);
+                            return () -> {};
+                        },
+                        JsonText::of,
+                        executor)
+                .join();
+        assertThat(answer.body()).contains("\"locked\":true");
+    }
+}
