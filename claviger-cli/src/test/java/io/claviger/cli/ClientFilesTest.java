@@ -54,7 +54,7 @@ class ClientFilesTest {
 
     private String url(Map<String, String> environment, String... options) throws Exception {
         assertThat(run(environment, options).status()).isEqualTo(125);
-        return opened.get(opened.size() - 1).url();
+        return opened.get(opened.size() - 1).backend().url();
     }
 
     @Test

@@ -250,7 +250,8 @@ class RunCommandE2eTest {
     @Test
     void serverThatIsNotThereIs125_andOneThatRefusesUs() throws Exception {
         Connection.Opener nobody = connection -> {
-            throw new UnavailableException("no server at " + connection.url() + ": refused");
+            throw new UnavailableException(
+                    "no server at " + connection.backend().url() + ": refused");
         };
         InJvm gone = InJvm.start(nobody, "--url", "claviger://h:1", "run", "n", "--", "true");
         assertThat(gone.status()).isEqualTo(125);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ServerBackend;
 import io.claviger.cli.options.ConfigFile;
 import io.claviger.client.RemoteConfig;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +32,7 @@ class TypedValuesTest {
     private InJvm run(String... words) throws Exception {
         environment.putIfAbsent("HOME", home.toString());
         Connection.Opener opener = connection -> {
-            opened.add(ClientOpener.config(connection));
+            opened.add(((ServerBackend) connection.backend()).config(connection));
             throw new UnavailableException("there is no server");
         };
         InJvm run = InJvm.start(opener, environment, words);

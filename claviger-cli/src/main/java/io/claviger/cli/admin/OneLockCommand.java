@@ -2,7 +2,6 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.DatabaseOpener;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.command.LockNames;
@@ -41,7 +40,7 @@ abstract class OneLockCommand extends AdminCommand {
     abstract void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue);
 
     private void printFree() {
-        Optional<String> pause = place().isDatabase() ? DatabaseOpener.pause(place()) : Optional.empty();
+        Optional<String> pause = backend().pause(place());
         out().println(TerminalText.of(lock
                 + pause.map(text -> " has no holder, but cannot be granted yet: " + text)
                         .orElse(" is free")));

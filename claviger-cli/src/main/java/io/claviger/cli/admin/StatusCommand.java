@@ -2,7 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.DatabaseOpener;
+import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
@@ -35,8 +35,8 @@ public final class StatusCommand extends AdminCommand {
     protected int run() {
         try (RemoteAdmin admin = open()) {
             ServerStatus status = admin.status();
-            if (place().isDatabase()) {
-                printDatabase(status);
+            if (backend() instanceof DatabaseBackend database) {
+                printDatabase(database, status);
                 return 0;
             }
             List<String> full = admin.fullResources();
@@ -69,10 +69,10 @@ public final class StatusCommand extends AdminCommand {
         line("heap", LockWords.mebibytes(status.heapUsed()) + " of " + LockWords.mebibytes(status.heapMax()));
     }
 
-    private void printDatabase(ServerStatus status) {
-        String database = DatabaseOpener.name(place());
-        String schema = DatabaseOpener.schema(place());
-        Optional<String> pause = DatabaseOpener.pause(place());
+    private void printDatabase(DatabaseBackend backend, ServerStatus status) {
+        String database = backend.describe();
+        String schema = backend.schema();
+        Optional<String> pause = backend.pause(place());
         if (format.json) {
             Json.print(out(), AdminJson.databaseStatus(database, schema, status, pause.isPresent()));
             return;

@@ -8,7 +8,7 @@ import io.claviger.cli.bench.BenchLoad.Times;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
-import io.claviger.cli.command.DatabaseOpener;
+import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -83,7 +83,7 @@ public final class BenchCommand extends AdminCommand {
         }
         // The session is bound to the connection, so the server frees the locks even if this process is killed.
         // A database has no such sessions.
-        Optional<Duration> ttl = place().isDatabase() ? Optional.empty() : Optional.of(Duration.ZERO);
+        Optional<Duration> ttl = usesDatabase() ? Optional.empty() : Optional.of(Duration.ZERO);
         Connection bound = new Connection(connection, name(), ttl, Optional.empty(), Optional.empty());
         try (LockClient client = context.opener().open(bound)) {
             Results results = measure(client, setting, format.json);
@@ -108,9 +108,7 @@ public final class BenchCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             return new Setting(
                     status(admin),
-                    place().isDatabase()
-                            ? DatabaseOpener.name(place())
-                            : admin.server().toString(),
+                    usesDatabase() ? backend().describe() : admin.server().toString(),
                     Connection.isThisHost(admin.server().host()),
                     duration,
                     threads);
@@ -179,8 +177,12 @@ public final class BenchCommand extends AdminCommand {
         return ended;
     }
 
+    private boolean usesDatabase() {
+        return backend() instanceof DatabaseBackend;
+    }
+
     private void head(Setting setting) {
-        out().println((place().isDatabase() ? "database " : "server ") + TerminalText.of(setting.server())
+        out().println((usesDatabase() ? "database " : "server ") + TerminalText.of(setting.server())
                 + setting.status()
                         .map(status -> TerminalText.of(", version " + status.version() + ", " + status.durability()))
                         .orElse("")

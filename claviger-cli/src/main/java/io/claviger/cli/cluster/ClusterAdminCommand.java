@@ -5,8 +5,8 @@ import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.command.ServerBackend;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Denial;
@@ -42,16 +42,17 @@ abstract class ClusterAdminCommand extends AdminCommand {
         } catch (UnavailableException failed) {
             if (!RemoteAdmin.nodesOf(failed).isEmpty()) {
                 showWithoutLeader(failed);
-            } else if (ConnectFailure.of(failed) == ConnectFailure.CONNECTION_REFUSED) {
-                throw new UnavailableException("no node runs at " + servers()
+            } else if (ConnectFailure.of(failed) == ConnectFailure.CONNECTION_REFUSED
+                    && backend() instanceof ServerBackend nodes) {
+                throw new UnavailableException("no node runs at " + servers(nodes)
                         + ". Start the nodes with their --node and --cluster, or name another one in --url");
             }
             throw failed;
         }
     }
 
-    private String servers() {
-        return ClientOpener.config(place()).servers().stream()
+    private String servers(ServerBackend nodes) {
+        return nodes.config(place()).servers().stream()
                 .map(ServerAddress::toString)
                 .collect(Collectors.joining(", "));
     }

@@ -1,7 +1,6 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.options.Urls;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.ShellWords;
 
@@ -16,7 +15,12 @@ public abstract class AdminCommand extends CliCommand {
 
     /** Connects to the server. <b>Blocks</b> until it answers. */
     protected final RemoteAdmin open() {
-        return ClientOpener.openAdmin(place());
+        return backend().openAdmin(place());
+    }
+
+    /** Returns the backend that {@code --url} names. */
+    protected final Backend backend() {
+        return place().backend();
     }
 
     /** Returns where the locks are. */
@@ -30,20 +34,16 @@ public abstract class AdminCommand extends CliCommand {
      * @param instead a sentence that says what to use for a database
      */
     protected final void refuseDatabase(String instead) {
-        if (place().isDatabase()) {
-            throw ClientOpener.badUrl(place(), "is a database, but " + name() + " needs a Claviger server. " + instead);
+        if (backend() instanceof DatabaseBackend) {
+            throw backend().badUrl("is a database, but " + name() + " needs a Claviger server. " + instead);
         }
     }
 
     /**
-     * Returns the option that names the server, for a printed command. It is empty if the user has not given it. It has no password. The query
-     * of a server's URL is left out; that of a database selects the user and the schema.
+     * Returns the option that names the server, for a printed command. It is empty if the user has not given it. It has no password.
      */
     protected final String serverOption() {
         boolean given = spec.commandLine().getParseResult().hasMatchedOption("--url");
-        String url = place().isDatabase()
-                ? Urls.withoutPassword(place().url())
-                : place().url().replaceFirst("\\?.*", "");
-        return given ? " --url " + ShellWords.word(url) : "";
+        return given ? " --url " + ShellWords.word(backend().printedUrl()) : "";
     }
 }

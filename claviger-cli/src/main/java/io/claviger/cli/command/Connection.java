@@ -2,21 +2,16 @@ package io.claviger.cli.command;
 
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Urls;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.internal.StrayCharacters;
+import io.claviger.client.RemoteConfig;
+import io.claviger.internal.Durations;
 import io.claviger.spi.Validity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 
 /**
  * How a command reaches its locks, and how long they may outlive it.
@@ -34,9 +29,7 @@ public record Connection(
         Optional<Duration> grace) {
     static final String DEFAULT_URL = "claviger://localhost:7654";
 
-    /** Matches the URL of a server without its scheme, such as {@code lock1:7654}. A table's name may be a number. */
-    private static final Pattern HOST_ONLY =
-            Pattern.compile("(?s)(?!dynamodb:)([^:/?,\\[\\]]+|\\[[^/\\]]+\\])(:[0-9]+)?/?[\\h\\v\"']*([,?].*)?");
+    private static final Duration LONGEST_SESSION = Duration.ofMinutes(10);
 
     /** The lower limit of {@link #defaultSessionTtl}. */
     private static final Duration SHORTEST_TTL = Duration.ofSeconds(30);
@@ -85,46 +78,9 @@ public record Connection(
         return new Connection(options, program, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /** Returns the complete URL. The user may have left out its scheme. */
-    public String url() {
-        if (options.url.startsWith(DynamoOpener.SCHEME)) {
-            // The table's reader refuses stray characters in the name of a partition.
-            return options.url;
-        }
-        String url = StrayCharacters.remove(options.url);
-        return HOST_ONLY.matcher(url).matches() && !Urls.isDatabase(url) ? "claviger://" + url : url;
-    }
-
-    /** Returns whether the locks are in a DynamoDB table. */
-    public boolean isTable() {
-        return url().startsWith(DynamoOpener.SCHEME);
-    }
-
-    /** Returns whether the locks are in a PostgreSQL database. */
-    public boolean isDatabase() {
-        return Urls.isDatabase(options.url);
-    }
-
-    /**
-     * Returns the URL with which the commands of a job reach the same database with the same {@code --password-file}. The
-     * name of the file is a part of the URL, so that a command with another URL does not send this password.
-     *
-     * @return empty unless the locks are in a database, and the password is in a file that can be read again
-     */
-    public Optional<String> urlWithPasswordFile() {
-        try {
-            Optional<Path> file = options.passwordFile.filter(path -> isDatabase() && Files.isRegularFile(path));
-            if (file.isEmpty()) {
-                return Optional.empty();
-            }
-            String name = URLEncoder.encode(file.get().toRealPath().toString(), StandardCharsets.UTF_8);
-            return Optional.of(Urls.withOption(
-                    Urls.withoutPassword(url()),
-                    "password-file",
-                    name.replace("+", "%20").replace("%2F", "/")));
-        } catch (IOException deleted) {
-            return Optional.empty();
-        }
+    /** Returns the backend that {@code --url} names. */
+    public Backend backend() {
+        return options.backend();
     }
 
     /** Returns whether a host name or address belongs to this host. <b>Blocks</b> while the name is resolved. */
@@ -137,6 +93,26 @@ public record Connection(
         }
     }
 
+    /** Returns the time to live of the session: that of the option, that of the URL, or a default that fits the grace. */
+    Duration sessionTtlOr(Duration ofUrl) {
+        if (sessionTtl.isPresent()) {
+            return sessionTtl.get();
+        }
+        Duration ttl = ofUrl;
+        if (ttl.equals(RemoteConfig.DEFAULT_SESSION_TTL)) {
+            ttl = defaultSessionTtl().orElse(ttl);
+            ttl = ttl.compareTo(LONGEST_SESSION) < 0 ? ttl : LONGEST_SESSION;
+        }
+        Duration toEnd = grace.orElse(Duration.ZERO);
+        if (!isEnoughSession(ttl, toEnd)) {
+            throw new BadOptionException(
+                    "--grace",
+                    Durations.format(toEnd) + " is more than half of the session's time to live, "
+                            + Durations.format(ttl) + GraceRules.SESSION);
+        }
+        return ttl;
+    }
+
     /**
      * Returns the default time to live of a session that holds locks; empty for commands that hold none.
      *
@@ -144,7 +120,7 @@ public record Connection(
      * before a heartbeat. Heartbeats are a third of the time to live apart. After the stall, there must be time for the
      * heartbeat and for the grace.
      */
-    Optional<Duration> defaultSessionTtl() {
+    private Optional<Duration> defaultSessionTtl() {
         return grace.map(time -> TTL_WITHOUT_GRACE.plus(time).plus(time))
                 .map(ttl -> ttl.compareTo(SHORTEST_TTL) < 0 ? SHORTEST_TTL : ttl);
     }

@@ -4,15 +4,23 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
+import io.claviger.internal.Passwords;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The options of every command that uses a server. */
 @Heading(CommandHelp.CONNECTION)
 public final class ConnectionOptions {
+    private static final int MAX_PASSWORD_FILE = 64 * 1024;
+
     @Option(
             name = "--url",
             label = "HOST[:PORT]",
@@ -50,6 +58,16 @@ public final class ConnectionOptions {
     /** The content of {@link #passwordFile}. A pipe can be read only once, but a command may connect several times. */
     private Optional<String> passwordRead = Optional.empty();
 
+    private @Nullable Backend backend;
+
+    /** Returns the backend of {@link #url}. Call it only after the options have been read. */
+    synchronized Backend backend() {
+        if (backend == null) {
+            backend = Backend.of(url);
+        }
+        return backend;
+    }
+
     /**
      * Returns the password of {@code --password} or {@code --password-file}.
      *
@@ -57,9 +75,9 @@ public final class ConnectionOptions {
      */
     synchronized Optional<String> secret() {
         if (passwordRead.isEmpty()) {
-            passwordRead = passwordFile.map(ClientOpener::passwordOfFile);
+            passwordRead = passwordFile.map(ConnectionOptions::passwordOfFile);
         }
-        return password.map(ClientOpener::password).or(() -> passwordRead);
+        return password.map(ConnectionOptions::password).or(() -> passwordRead);
     }
 
     /** Returns whether an option asks for TLS. The URL can ask for it too. */
@@ -87,6 +105,42 @@ public final class ConnectionOptions {
         }
         if (connectTimeout.filter(Duration::isZero).isPresent()) {
             throw new BadOptionException("--connect-timeout", "0 is too short. The default is 5s");
+        }
+    }
+
+    static Optional<Path> readable(String option, Optional<Path> file) {
+        file.ifPresent(path -> {
+            if (!Files.isReadable(path) || Files.isDirectory(path)) {
+                throw new BadOptionException(
+                        option,
+                        "'" + path + "' "
+                                + (Files.exists(path)
+                                        ? "cannot be read. Let this user read it"
+                                        : "does not exist. Copy it to this host, or correct its name"));
+            }
+        });
+        return file;
+    }
+
+    private static String password(String text) {
+        try {
+            return Passwords.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--password", "is invalid: " + e.getMessage());
+        }
+    }
+
+    private static String passwordOfFile(Path file) {
+        String option = "--password-file";
+        readable(option, Optional.of(file));
+        try (InputStream in = Files.newInputStream(file)) {
+            // One read is enough for a file. A pipe or a terminal may stay open after its first line.
+            byte[] bytes = new byte[MAX_PASSWORD_FILE];
+            return Passwords.ofClientFile(Arrays.copyOf(bytes, Math.max(0, in.read(bytes))));
+        } catch (IOException e) {
+            throw new BadOptionException(option, "'" + file + "' cannot be read: " + e.getMessage());
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException(option, "'" + file + "': " + e.getMessage());
         }
     }
 }

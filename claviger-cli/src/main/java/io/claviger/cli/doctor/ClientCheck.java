@@ -6,9 +6,11 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
+import io.claviger.cli.command.Backend;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.DatabaseBackend;
+import io.claviger.cli.command.ServerBackend;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockWords;
 import io.claviger.client.CommandExit;
@@ -53,17 +55,19 @@ final class ClientCheck {
 
     /** @throws BadOptionException if an option is wrong, or names a file that cannot be used */
     void run() throws InterruptedException {
-        if (connection.isTable()) {
-            takeLock(Optional.empty());
-            return;
-        }
-        if (connection.isDatabase()) {
-            if (DatabaseCheck.answers(connection, findings)) {
+        Backend backend = connection.backend();
+        if (backend instanceof ServerBackend servers) {
+            checkServers(servers.config(connection));
+        } else if (backend instanceof DatabaseBackend database) {
+            if (DatabaseCheck.answers(database, connection, findings)) {
                 takeLock(Optional.empty());
             }
-            return;
+        } else {
+            takeLock(Optional.empty());
         }
-        RemoteConfig config = ClientOpener.config(connection);
+    }
+
+    private void checkServers(RemoteConfig config) throws InterruptedException {
         boolean isCluster = config.servers().size() > 1;
         boolean isReached = false;
         for (ServerAddress server : config.servers()) {

@@ -1,9 +1,8 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.ClavigerException;
-import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
-import io.claviger.cli.command.DatabaseOpener;
+import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
@@ -16,12 +15,12 @@ final class DatabaseCheck {
     private DatabaseCheck() {}
 
     /** Reports the findings, and returns whether the database has answered. */
-    static boolean answers(Connection connection, Findings findings) {
-        try (RemoteAdmin admin = ClientOpener.openAdmin(connection)) {
+    static boolean answers(DatabaseBackend database, Connection connection, Findings findings) {
+        try (RemoteAdmin admin = database.openAdmin(connection)) {
             ServerStatus status = admin.status();
-            findings.ok("The database " + DatabaseOpener.name(connection) + " responds. " + status.version() + ", up "
+            findings.ok("The database " + database.describe() + " responds. " + status.version() + ", up "
                     + LockWords.age(status.uptime()));
-            findings.ok("It is a primary, and this role may use the schema " + DatabaseOpener.schema(connection));
+            findings.ok("It is a primary, and this role may use the schema " + database.schema());
             if (!status.durability().equals(SYNCED)) {
                 findings.fault("The database runs without fsync. After a power failure it may grant a lock that is"
                         + " still held. Set fsync = on in postgresql.conf");

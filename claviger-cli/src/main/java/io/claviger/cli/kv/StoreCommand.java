@@ -5,7 +5,6 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.command.Connection;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
@@ -67,7 +66,7 @@ abstract class StoreCommand extends CliCommand {
             complain(TerminalText.of(String.valueOf(e.getMessage())));
             return ExitCodes.of(e);
         } catch (UnsupportedOperationException e) {
-            throw ClientOpener.badUrl(place, "does not support this: " + e.getMessage());
+            throw place.backend().badUrl("does not support this: " + e.getMessage());
         } catch (IllegalArgumentException e) {
             throw new BadOptionException(String.valueOf(e.getMessage()));
         }
@@ -77,8 +76,7 @@ abstract class StoreCommand extends CliCommand {
         try {
             return client.keyValues();
         } catch (UnsupportedOperationException e) {
-            throw ClientOpener.badUrl(
-                    place, "has no records" + (place.isTable() ? ". Only tables with layout=dynalock have them" : ""));
+            throw place.backend().noRecords();
         }
     }
 

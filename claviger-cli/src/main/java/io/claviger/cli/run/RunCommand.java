@@ -98,13 +98,14 @@ public final class RunCommand extends CliCommand {
             LockedCommand.require(
                     command.get(0), Optional.ofNullable(context.environment().get("PATH")));
             // Without the option, the command inherits the variable, if it is set.
-            Optional<String> url = Optional.of(connection.url())
+            Optional<String> url = Optional.of(connection.backend().url())
                     .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
             Attempts attempts = plan.<Attempts>map(job -> new RecordedAttempts(job, holder, url, this::complain))
                     .orElse(Attempts.UNCOUNTED);
             Holder.Check lasts = granted -> new ValidityWatch(granted, grace).leavesTime();
             MultiLease leases = holder.acquire(granted -> lasts.isEnough(granted) && attempts.begin(granted, lasts));
-            Optional<String> urlOfJob = connection.urlWithPasswordFile().or(() -> url);
+            Optional<String> urlOfJob =
+                    connection.backend().urlWithPasswordFile(options).or(() -> url);
             return runHolding(leases, holder, selection, attempts, command, urlOfJob);
         } catch (CannotRunException e) {
             if (!e.isOfSignal()) {
@@ -130,7 +131,7 @@ public final class RunCommand extends CliCommand {
             throw new BadOptionException("--lease", tooShort(lease.get()) + GraceRules.LEASE);
         }
         // A table refuses --session-ttl, whatever its value.
-        if (ttl.isPresent() && !connection.isTable() && !Connection.isEnoughSession(ttl.get(), grace)) {
+        if (ttl.isPresent() && connection.backend().hasSessions() && !Connection.isEnoughSession(ttl.get(), grace)) {
             throw new BadOptionException("--session-ttl", tooShort(ttl.get()) + GraceRules.SESSION);
         }
         return connection;

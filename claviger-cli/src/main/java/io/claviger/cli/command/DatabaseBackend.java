@@ -3,6 +3,7 @@ package io.claviger.cli.command;
 import io.claviger.ClavigerException;
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Urls;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
@@ -10,13 +11,19 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.postgresql.PostgresConfig;
 import java.io.File;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Opens clients of PostgreSQL databases. This class is separate so that commands for servers do not load the driver. */
-public final class DatabaseOpener {
+/** A PostgreSQL database. */
+public final class DatabaseBackend extends Backend {
     /** The default pause of a database after a failover. A longer session lengthens the pause for all clients. */
     private static final Duration DEFAULT_PAUSE = Duration.ofSeconds(30);
 
@@ -25,71 +32,103 @@ public final class DatabaseOpener {
 
     private static final String FOR_SERVERS = "is only for a Claviger server. For a database, add to the URL: ";
 
-    private DatabaseOpener() {}
+    private @Nullable PostgresConfig parsed;
 
-    /**
-     * Opens a client. <b>Blocks</b> until its session is open.
-     *
-     * @throws BadOptionException if an option is wrong, or is valid for servers only
-     * @throws ClavigerException if the database cannot be reached or used
-     */
-    static LockClient open(Connection connection) {
+    DatabaseBackend(String typed, String url) {
+        super(typed, url);
+    }
+
+    @Override
+    public boolean hasSessions() {
+        return true;
+    }
+
+    @Override
+    LockClient open(Connection connection, Consumer<String> refusals) {
         return config(connection).connect();
     }
 
-    /** Opens a client that only reads. Blocks and fails like {@link #open}, but not because of a pause. */
-    static LockClient openReader(Connection connection) {
+    @Override
+    LockClient openReader(Connection connection) {
         return config(connection).connectReader();
     }
 
-    /** Opens an administrator's connection. Blocks and fails like {@link #open}. */
-    static RemoteAdmin openAdmin(Connection connection) {
+    @Override
+    public RemoteAdmin openAdmin(Connection connection) {
         return config(connection).connectAdmin();
     }
 
-    /** Names the database for people, without its password. */
-    public static String name(Connection connection) {
-        return parse(connection).toString();
+    @Override
+    public String describe() {
+        return parsed().toString();
     }
 
     /** Returns the name of Claviger's schema in the database. */
-    public static String schema(Connection connection) {
-        return parse(connection).schema();
+    public String schema() {
+        return parsed().schema();
+    }
+
+    /** Keeps the query, which selects the user and the schema. */
+    @Override
+    String printedUrl() {
+        return Urls.withoutPassword(url());
     }
 
     /**
-     * Describes the pause after a failover; empty if the database grants locks. <b>Blocks</b>: only the attempt to open a
-     * session shows the pause, and it lasts for the connect timeout.
+     * Names the file in the URL, so that a command with another URL does not send this password. A pipe is left out,
+     * because it cannot be read again.
      */
-    public static Optional<String> pause(Connection connection) {
+    @Override
+    public Optional<String> urlWithPasswordFile(ConnectionOptions options) {
         try {
-            open(connection).close();
+            Optional<Path> file = options.passwordFile.filter(Files::isRegularFile);
+            if (file.isEmpty()) {
+                return Optional.empty();
+            }
+            String name = URLEncoder.encode(file.get().toRealPath().toString(), StandardCharsets.UTF_8);
+            return Optional.of(Urls.withOption(
+                    Urls.withoutPassword(url()),
+                    "password-file",
+                    name.replace("+", "%20").replace("%2F", "/")));
+        } catch (IOException deleted) {
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public Optional<String> pause(Connection connection) {
+        try {
+            // Only the attempt to open a session shows the pause.
+            config(connection).connect().close();
             return Optional.empty();
         } catch (ClavigerException failed) {
             // The caller has reached the database, and has its name.
-            String start = "^.*?" + Pattern.quote(name(connection) + ": ");
+            String start = "^.*?" + Pattern.quote(describe() + ": ");
             return ConnectFailure.of(failed) == ConnectFailure.PAUSED
                     ? Optional.of(String.valueOf(failed.getMessage()).replaceFirst(start, ""))
                     : Optional.empty();
         }
     }
 
-    private static PostgresConfig parse(Connection connection) {
-        QuietLogs.install();
-        try {
-            return PostgresConfig.of(connection.url());
-        } catch (IllegalArgumentException e) {
-            // Any part of a malformed URL may be the password, so the message does not quote it.
-            throw new BadOptionException("--url", "cannot be used: " + e.getMessage());
+    private synchronized PostgresConfig parsed() {
+        if (parsed == null) {
+            QuietLogs.install();
+            try {
+                parsed = PostgresConfig.of(url());
+            } catch (IllegalArgumentException e) {
+                // Any part of a malformed URL may be the password, so the message does not quote it.
+                throw new BadOptionException("--url", "cannot be used: " + e.getMessage());
+            }
         }
+        return parsed;
     }
 
-    private static PostgresConfig config(Connection connection) {
+    private PostgresConfig config(Connection connection) {
         ConnectionOptions options = connection.options();
         refuse("--tls-cert", options.tlsCert.isPresent(), "sslcert=FILE&sslkey=FILE");
         refuse("--tls-ca", options.tlsCa.isPresent(), "sslmode=verify-full&sslrootcert=FILE");
         refuse("--tls", options.tls.isPresent(), options.isTls() ? "sslrootcert=system" : "sslmode=disable");
-        PostgresConfig config = parse(connection);
+        PostgresConfig config = parsed();
         findPgpassLikePsql();
         // A command must report a database that it cannot reach.
         PostgresConfig.Builder builder =
@@ -134,7 +173,7 @@ public final class DatabaseOpener {
                 .grace()
                 .filter(grace -> Connection.isEnoughSession(DEFAULT_PAUSE, grace))
                 .isPresent();
-        return isDefault && fits ? DEFAULT_PAUSE : ClientOpener.sessionTtl(connection, config.sessionTtl());
+        return isDefault && fits ? DEFAULT_PAUSE : connection.sessionTtlOr(config.sessionTtl());
     }
 
     /** The driver looks in the home directory of the account, but psql in {@code $HOME}. */

@@ -3,16 +3,18 @@ package io.claviger.cli.command;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.output.QuietLogs;
+import io.claviger.client.RemoteAdmin;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Opens clients of DynamoDB tables. This class is separate so that commands for servers do not load the AWS libraries.
- */
-final class DynamoOpener {
+/** A DynamoDB table. */
+final class TableBackend extends Backend {
     static final String SCHEME = "dynamodb:";
 
     /**
@@ -28,22 +30,32 @@ final class DynamoOpener {
 
     private static final String FOR_SERVERS = "is only for a server, not for a DynamoDB table";
 
-    private DynamoOpener() {}
+    private @Nullable DynamoConfig parsed;
 
-    /**
-     * Opens a client. <b>Blocks</b> until the client has checked the table.
-     *
-     * @throws BadOptionException if an option is wrong, or is valid for servers only
-     * @throws io.claviger.ClavigerException if the table cannot be reached or used
-     */
-    static LockClient open(Connection connection) {
+    TableBackend(String typed, String url) {
+        super(typed, url);
+    }
+
+    @Override
+    public boolean hasSessions() {
+        return false;
+    }
+
+    @Override
+    public RemoteAdmin openAdmin(Connection connection) {
+        throw badUrl("is a DynamoDB table, but " + connection.program() + " needs a server");
+    }
+
+    @Override
+    public BadOptionException noRecords() {
+        return badUrl("has no records. Only tables with layout=dynalock have them");
+    }
+
+    @Override
+    LockClient open(Connection connection, Consumer<String> refusals) {
+        QuietLogs.installForTables();
         refuseOptionsOfServers(connection);
-        DynamoConfig config;
-        try {
-            config = DynamoConfig.parse(connection.url());
-        } catch (IllegalArgumentException e) {
-            throw ClientOpener.badUrl(connection, "is not a valid URL: " + e.getMessage());
-        }
+        DynamoConfig config = parsed();
         DynamoConfig.Builder builder = config.toBuilder().program(connection.program());
         connection.options().label.ifPresent(builder::label);
         try {
@@ -52,6 +64,17 @@ final class DynamoOpener {
             throw new BadOptionException("--connect-timeout", "is invalid: " + e.getMessage());
         }
         return builder.lease(lease(connection, config)).build().connect();
+    }
+
+    private synchronized DynamoConfig parsed() {
+        if (parsed == null) {
+            try {
+                parsed = DynamoConfig.parse(url());
+            } catch (IllegalArgumentException e) {
+                throw badUrl("is not a valid URL: " + e.getMessage());
+            }
+        }
+        return parsed;
     }
 
     private static void refuseOptionsOfServers(Connection connection) {

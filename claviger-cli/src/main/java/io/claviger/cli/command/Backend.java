@@ -1,0 +1,103 @@
+package io.claviger.cli.command;
+
+import io.claviger.LockClient;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Urls;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.internal.StrayCharacters;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+
+/**
+ * The server, database or table that {@code --url} names.
+ *
+ * <p>A backend parses the rest of its URL at the first use, and only its own class refers to its library. So a command
+ * for a server loads neither the JDBC driver nor the AWS SDK.
+ */
+public abstract sealed class Backend permits ServerBackend, DatabaseBackend, TableBackend, OtherBackend {
+    /** Matches the URL of a server without its scheme, such as {@code lock1:7654}. A table's name may be a number. */
+    private static final Pattern HOST_ONLY =
+            Pattern.compile("(?s)(?!dynamodb:)([^:/?,\\[\\]]+|\\[[^/\\]]+\\])(:[0-9]+)?/?[\\h\\v\"']*([,?].*)?");
+
+    private final String typed;
+    private final String url;
+
+    Backend(String typed, String url) {
+        this.typed = typed;
+        this.url = url;
+    }
+
+    /** Selects the backend by the scheme of a URL, as the user has typed it. */
+    static Backend of(String typed) {
+        // The table's reader refuses stray characters in the name of a partition.
+        String url = typed.startsWith(TableBackend.SCHEME) ? typed : StrayCharacters.remove(typed);
+        if (url.startsWith(TableBackend.SCHEME)) {
+            return new TableBackend(typed, url);
+        }
+        if (Urls.isDatabase(url)) {
+            return new DatabaseBackend(typed, url);
+        }
+        if (HOST_ONLY.matcher(url).matches()) {
+            return new ServerBackend(typed, "claviger://" + url);
+        }
+        return url.startsWith("claviger:") || url.startsWith("claviger+unix:")
+                ? new ServerBackend(typed, url)
+                : new OtherBackend(typed, url);
+    }
+
+    /** Does the work of {@link Connection.Opener#open(Connection, Consumer)}. */
+    abstract LockClient open(Connection connection, Consumer<String> refusals);
+
+    /** Does the work of {@link Connection.Opener#openReader}. */
+    LockClient openReader(Connection connection) {
+        return open(connection, reason -> {});
+    }
+
+    /**
+     * Connects an administration client. <b>Blocks</b> until the backend answers.
+     *
+     * @throws BadOptionException if an option is wrong, or the backend has no such clients
+     * @throws io.claviger.ClavigerException if the backend cannot be reached, or refuses the client
+     */
+    public abstract RemoteAdmin openAdmin(Connection connection);
+
+    /** Returns whether the backend has sessions. Only such a backend supports {@link #openAdmin}. */
+    public abstract boolean hasSessions();
+
+    /** Describes the pause after a failover; empty if there is none. <b>Blocks</b> for up to the connect timeout. */
+    public Optional<String> pause(Connection connection) {
+        return Optional.empty();
+    }
+
+    /** Returns the complete URL, which may contain a password. The user may have left out its scheme. */
+    public final String url() {
+        return url;
+    }
+
+    /** Returns the URL for a printed command. It has no password. */
+    String printedUrl() {
+        return url.replaceFirst("\\?.*", "");
+    }
+
+    /** Returns a URL that names the {@code --password-file} for the commands of a job; empty if there is none. */
+    public Optional<String> urlWithPasswordFile(ConnectionOptions options) {
+        return Optional.empty();
+    }
+
+    /** Names the backend for people, without a password. */
+    public String describe() {
+        return Urls.masked(typed);
+    }
+
+    /** Returns an error about {@code --url}, without its password. */
+    public final BadOptionException badUrl(String problem) {
+        String shown = describe();
+        return new BadOptionException("--url", "'" + shown + "' " + problem.replace(typed, shown));
+    }
+
+    /** Returns the error for a client of this backend that has no key-value store. */
+    public BadOptionException noRecords() {
+        return badUrl("has no records");
+    }
+}

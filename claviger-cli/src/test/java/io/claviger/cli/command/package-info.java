@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.cli.command;
+
+import org.jspecify.annotations.NullMarked;
