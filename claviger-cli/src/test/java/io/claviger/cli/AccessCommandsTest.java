@@ -173,4 +173,12 @@ class AccessCommandsTest {
     void checkNamesTheLineOrTheMissingRole(int status, String question, String answer) throws Exception {
         assertThat(access(status, "check " + question).out()).contains(answer);
     }
+
+    @Test
+    void aPatternInAnotherSyntaxIsAdded_andEachCommandWarns() throws Exception {
+        String warning = "'hr/.*' looks like a regular expression";
+        assertThat(access(0, "add billing --allow hr/.*=lock").err()).contains("WARNING: " + warning);
+        assertThat(access(0, "ls").err()).contains("WARNING: line ", warning).hasLineCount(1);
+        assertThat(access(1, "check billing lock hr/1").err()).contains(warning);
+    }
 }

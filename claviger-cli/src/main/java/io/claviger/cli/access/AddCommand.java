@@ -11,7 +11,6 @@ import io.claviger.server.access.AccessEditor;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
-import io.claviger.server.access.Permission;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -102,11 +101,7 @@ final class AddCommand extends FileCommand {
                 return NOTHING;
             }
         }
-        asked.permissions().stream()
-                .map(Permission::pattern)
-                .filter(pattern -> pattern.endsWith("/"))
-                .forEach(pattern -> tell(
-                        "WARNING: '" + pattern + "' matches only this name. For a prefix, write '" + pattern + "*'"));
+        warnOfPatterns(asked);
         return 0;
     }
 

@@ -71,6 +71,7 @@ final class CheckCommand extends FileCommand {
             }
         }
         print("refused: " + need.denial(caller(access, identity), name));
+        warnOfPatterns(identity);
         return NOTHING;
     }
 

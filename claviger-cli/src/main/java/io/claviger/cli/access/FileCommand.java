@@ -9,6 +9,8 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.Typos;
 import io.claviger.server.access.Identity;
+import io.claviger.server.access.PatternMistakes;
+import io.claviger.server.access.Permission;
 import io.claviger.tls.BadSecurityFileException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -60,6 +62,14 @@ abstract class FileCommand extends CliCommand {
     /** Prints a line on standard error. */
     final void tell(String line) {
         complain(TerminalText.of(line));
+    }
+
+    /** Warns of each pattern that will probably not match the intended names. */
+    final void warnOfPatterns(Identity identity) {
+        for (Permission permission : identity.permissions()) {
+            String line = permission.line() == 0 ? "" : "line " + permission.line() + ": ";
+            PatternMistakes.of(permission.pattern()).ifPresent(mistake -> tell("WARNING: " + line + mistake));
+        }
     }
 
     /** Returns the sentences for an identity that does not exist. */

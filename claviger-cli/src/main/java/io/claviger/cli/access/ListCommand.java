@@ -46,6 +46,7 @@ final class ListCommand extends FileCommand {
     @Override
     int run(Path file) throws BadSecurityFileException {
         List<Identity> identities = AccessRules.read(file, true).identities();
+        identities.forEach(this::warnOfPatterns);
         if (format.json) {
             Json.printList(out(), "identities", list -> identities.forEach(identity -> list.accept(json(identity))));
             return 0;
