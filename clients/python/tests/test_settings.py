@@ -100,6 +100,11 @@ def test_tls_a_client_certificate_and_a_password(tmp_path, name, monkeypatch):
         with pytest.raises(claviger.AccessDeniedError) as denied:
             lock()
         assert "wrong-password" not in str(denied.value)
+        with monkeypatch.context() as job:
+            job.delenv("CLAVIGER_PASSWORD")
+            job.setenv("CLAVIGER_LOCK", "nightly")
+            with pytest.raises(claviger.AccessDeniedError, match=r"CLAVIGER_PASSWORD_FILE.*claviger run has removed"):
+                lock()
         with pytest.raises(claviger.UnavailableError, match="not trusted"):
             lock(tls=True)
         with pytest.raises(claviger.UnavailableError, match="client certificate"):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -12,6 +13,8 @@ from ._url import Server
 
 NOTHING = "Nothing was changed"
 PERHAPS = "The change perhaps happened"
+
+_PASSWORD_VARIABLES = ("CLAVIGER_PASSWORD", "CLAVIGER_PASSWORD_FILE")
 
 
 class Call(NamedTuple):
@@ -72,6 +75,8 @@ class Answer:
         kind = AccessDeniedError if self.status in (401, 403) else RejectedError
         if self.status == 401:
             cause = f"{self.server} needs the right password. Pass password_file=, or set CLAVIGER_PASSWORD_FILE"
+            if os.environ.get("CLAVIGER_LOCK") and not any(os.environ.get(name) for name in _PASSWORD_VARIABLES):
+                cause += ". This program is within a job, for which claviger run has removed CLAVIGER_PASSWORD"
         elif self.code or (self.status == 403 and self.text("error")):
             cause = self.reason
         elif 300 <= self.status < 400:

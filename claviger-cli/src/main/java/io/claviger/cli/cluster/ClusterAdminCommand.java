@@ -37,7 +37,7 @@ abstract class ClusterAdminCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             return run(admin);
         } catch (RejectedException refused) {
-            complain(String.valueOf(refused.getMessage()));
+            complain(refused.getMessage() + context.hintForJob(refused));
             return Reasons.has(refused, Denial.ROLE) ? ExitCodes.NO_SERVER : refusedStatus;
         } catch (UnavailableException failed) {
             if (!RemoteAdmin.nodesOf(failed).isEmpty()) {

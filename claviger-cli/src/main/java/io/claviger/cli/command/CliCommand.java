@@ -41,7 +41,7 @@ public abstract class CliCommand implements Callable<Integer> {
         } catch (Table.OutputClosedException e) {
             return 0;
         } catch (ClavigerException e) {
-            complain(TerminalText.of(String.valueOf(e.getMessage())));
+            complain(TerminalText.of(e.getMessage() + context.hintForJob(e)));
             return ExitCodes.NO_SERVER;
         }
     }

@@ -1,6 +1,7 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.process.Signals;
+import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.FileNames;
 import io.claviger.internal.StrayCharacters;
 import java.io.FileDescriptor;
@@ -48,6 +49,23 @@ public record CliContext(
         } catch (IllegalArgumentException placeholder) {
             return Optional.empty();
         }
+    }
+
+    /** Returns a further sentence for a failure, if it is that of a job without a password; otherwise an empty text. */
+    public String hintForJob(Throwable failure) {
+        boolean lacksPassword = ConnectFailure.of(failure) == ConnectFailure.PASSWORD
+                && !String.valueOf(failure.getMessage()).matches("(?s).*(wrong password|authentication failed).*");
+        return lacksPassword
+                        && isSet("CLAVIGER_LOCK")
+                        && !isSet("CLAVIGER_PASSWORD")
+                        && !isSet("CLAVIGER_PASSWORD_FILE")
+                ? ". This command is within a job, for which claviger run has removed the password."
+                        + " Set CLAVIGER_PASSWORD_FILE for claviger run: the job inherits that variable"
+                : "";
+    }
+
+    private boolean isSet(String variable) {
+        return !environment.getOrDefault(variable, "").isEmpty();
     }
 
     /** Returns the directories with configuration files, the most important one first. */

@@ -278,7 +278,7 @@ final class Holder implements AutoCloseable {
                             : ""));
             return new EndedException(ExitCodes.of(refusal));
         }
-        say.accept(message);
+        say.accept(message + context.hintForJob(failure));
         return new EndedException(ExitCodes.NO_SERVER);
     }
 
