@@ -7,6 +7,9 @@ final class AddressShare {
     /** The sessions of the address. The share is forgotten with the last one. */
     int sessions;
 
+    /** Those of the sessions that only keep the reply to a write, for {@link Holdings}. */
+    int writes;
+
     /**
      * The approximate memory of the sessions and their claims. Each claim counts its name in full, although claims of
      * the same name share it.

@@ -8,6 +8,9 @@ package io.claviger.engine;
  * set it, because servers store only the hashes of clients' secrets.
  */
 public final class AuxiliarySessions {
+    /** The time to live of the marked sessions that only keep the reply to a write (H6). No other marked one has it. */
+    public static final long WRITE_NANOS = 60_000_000_000L;
+
     /** "auxiliar" in ASCII. */
     private static final long MARK = 0x617578696c696172L;
 
@@ -20,5 +23,10 @@ public final class AuxiliarySessions {
 
     static boolean isMarked(long session, OwnerKey secret) {
         return secret.high() == (session ^ MARK);
+    }
+
+    /** Returns whether a session only keeps the reply to a write. */
+    public static boolean isOfWrite(long session, OwnerKey secret, long ttlNanos) {
+        return ttlNanos == WRITE_NANOS && isMarked(session, secret);
     }
 }

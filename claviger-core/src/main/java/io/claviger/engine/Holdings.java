@@ -2,6 +2,7 @@ package io.claviger.engine;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -70,16 +71,36 @@ public final class Holdings {
         return waiters;
     }
 
-    /** Returns the number of sessions of an address. */
+    /** Returns the number of sessions of an address, without its {@link #writes}. */
     public int sessions(String address) {
-        return state.shareOf(address).sessions;
+        return state.shareOf(address).sessions - writes(address);
+    }
+
+    /** Returns the number of sessions of an address that only keep the reply to a write. */
+    public int writes(String address) {
+        return state.shareOf(address).writes;
+    }
+
+    /** Returns how many more sessions the engine can have. */
+    public int freeSessions() {
+        return Limits.MAX_SESSIONS - state.sessions.size();
+    }
+
+    /** Returns the memory of the sessions of an address, with their grants and waiters. */
+    public long bytes(String address) {
+        return MemoryAdmission.bytesOf(state.shareOf(address));
+    }
+
+    /** Returns the free memory for locks, sessions and records. */
+    public long freeBytes() {
+        return new MemoryAdmission(state).freeBytes();
     }
 
     /** Returns the number of sessions of several addresses. Takes O(addresses) time. */
     public int sessions(Predicate<String> addresses) {
         return state.shares().stream()
                 .filter(share -> addresses.test(share.address))
-                .mapToInt(share -> share.sessions)
+                .mapToInt(share -> share.sessions - share.writes)
                 .sum();
     }
 
@@ -104,13 +125,33 @@ public final class Holdings {
     /** Returns the number of grants without a session on some names. Takes O(all such grants) time. */
     public int grantsWithoutSession(Predicate<String> names) {
         int[] count = {0};
+        forEachWithoutSession((name, bytes) -> count[0] += names.test(name) ? 1 : 0);
+        return count[0];
+    }
+
+    /** Passes the name and the memory of each grant without a session. */
+    public void forEachWithoutSession(ObjLongConsumer<String> action) {
         for (SessionState holder : List.of(state.parking, state.kept)) {
             Rings.forEach(
                     holder.claims,
                     claim -> claim.sessionNext,
-                    claim -> count[0] += names.test(claim.lock.name) ? 1 : 0);
+                    claim -> action.accept(claim.lock.name, state.bytesWithName(claim)));
         }
-        return count[0];
+    }
+
+    /** Returns the memory of the grants without a session. The engine accepts more of them while as much is free. */
+    public long bytesWithoutSession() {
+        return state.parking.share.bytes + state.kept.share.bytes;
+    }
+
+    /** Returns the amount of all records. */
+    public Amount records() {
+        return new Amount(state.records.size(), state.records.bytes());
+    }
+
+    /** Returns what the limits of records still allow. */
+    public Amount freeRecords() {
+        return new Amount(Limits.MAX_RECORDS, state.maxRecordBytes).minus(records());
     }
 
     /** Returns the memory of a record, as in {@link Limits#MAX_RECORD_BYTES}; 0 if it does not exist. */
@@ -125,14 +166,14 @@ public final class Holdings {
     }
 
     /**
-     * Returns the memory of all records with a prefix. The first call for a prefix reads these records. The engine then
+     * Returns the amount of all records with a prefix. The first call for a prefix reads these records. The engine then
      * keeps the sum current until {@link #forgetPrefixes()}.
      */
-    public long recordBytesUnder(String prefix) {
-        return state.records.bytesUnder(prefix);
+    public Amount recordsUnder(String prefix) {
+        return state.records.under(prefix);
     }
 
-    /** Frees the sums of {@link #recordBytesUnder}. */
+    /** Frees the sums of {@link #recordsUnder}. */
     public void forgetPrefixes() {
         state.records.forgetPrefixes();
     }

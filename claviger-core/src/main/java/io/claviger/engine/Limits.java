@@ -86,6 +86,11 @@ public final class Limits {
 
     private Limits() {}
 
+    /** Returns how much memory kept replies may take beyond the memory limit of an engine. */
+    public static long replyBytes(long limitBytes) {
+        return limitBytes / MemoryAdmission.PART_OF_REPLIES + limitBytes / MemoryAdmission.PART_OF_RESERVE;
+    }
+
     /** Returns the maximum memory for a number of characters, in bytes. */
     static long textBytes(long characters) {
         return 2 * characters;

@@ -160,6 +160,7 @@ final class MachineState {
         if (session.share.sessions++ == 0) {
             shares.put(session.share.address, session.share);
         }
+        session.share.writes += session.isOfWrite() ? 1 : 0;
         count(session, session.bytes());
         countReplies(session, MemoryAdmission.replyBytes(session));
     }
@@ -168,6 +169,7 @@ final class MachineState {
         deadlines.disarm(session);
         require(sessions.remove(session));
         sortedSessions.removed(session);
+        session.share.writes -= session.isOfWrite() ? 1 : 0;
         count(session, -session.bytes());
         countReplies(session, 0);
         if (--session.share.sessions == 0) {

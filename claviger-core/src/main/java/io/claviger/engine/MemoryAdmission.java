@@ -23,9 +23,9 @@ record MemoryAdmission(MachineState state) {
     static final int FEW_REPLIES = 256;
 
     /** Kept replies may use an eighth of the limit even if the rest is full, so that clients can still release. */
-    private static final int PART_OF_REPLIES = 8;
+    static final int PART_OF_REPLIES = 8;
 
-    private static final int PART_OF_RESERVE = 16;
+    static final int PART_OF_RESERVE = 16;
     private static final int PART_OF_FREE = 3;
 
     /** A limit counts as reached a little early, because a refused request leaves as much free as it needed. */
@@ -136,10 +136,14 @@ record MemoryAdmission(MachineState state) {
     }
 
     private boolean fits(AddressShare share, long more) {
-        return share.bytes + tableBytes(share.sessions, share.actors) + 2 * more <= freeBytes();
+        return bytesOf(share) + 2 * more <= freeBytes();
     }
 
-    private long freeBytes() {
+    static long bytesOf(AddressShare share) {
+        return share.bytes + tableBytes(share.sessions, share.actors);
+    }
+
+    long freeBytes() {
         return state.maxBytes
                 - state.bytes
                 - state.records.bytes()

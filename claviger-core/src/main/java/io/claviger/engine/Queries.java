@@ -174,7 +174,7 @@ final class Queries {
                 seconds(claim),
                 left(deadline),
                 claim.isRevoked(),
-                state.actors.of(claim),
+                ActorNames.shown(state.actors.of(claim)),
                 claim.session == state.parking,
                 claim.session == state.kept);
     }

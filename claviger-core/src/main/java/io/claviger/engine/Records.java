@@ -16,8 +16,8 @@ final class Records {
     private final TreeMap<String, RecordState> byKey = new TreeMap<>(Records::compare);
     private long bytes;
 
-    /** The memory of the records under each prefix that {@link #bytesUnder} was asked for. Not a part of the state. */
-    private final Map<String, Long> bytesByPrefix = new TreeMap<>();
+    /** The records under each prefix that {@link #under} was asked for. Not a part of the state. */
+    private final Map<String, Amount> byPrefix = new TreeMap<>();
 
     private final Set<Integer> prefixLengths = new TreeSet<>();
 
@@ -30,38 +30,39 @@ final class Records {
     @Nullable
     RecordState put(RecordState added) {
         RecordState replaced = byKey.put(added.key, added);
-        count(added.key, added.size() - (replaced == null ? 0 : replaced.size()));
+        count(added.key, replaced == null ? 1 : 0, added.size() - (replaced == null ? 0 : replaced.size()));
         return replaced;
     }
 
     void remove(RecordState removed) {
         byKey.remove(removed.key);
-        count(removed.key, -removed.size());
+        count(removed.key, -1, -removed.size());
     }
 
-    private void count(String key, long more) {
+    private void count(String key, int records, long more) {
         bytes += more;
         for (int length : prefixLengths) {
             if (length > key.length()) {
                 return;
             }
-            bytesByPrefix.computeIfPresent(key.substring(0, length), (prefix, before) -> before + more);
+            byPrefix.computeIfPresent(
+                    key.substring(0, length), (prefix, before) -> before.plus(new Amount(records, more)));
         }
     }
 
-    /** Returns the memory of the records with a prefix. Only the first call for a prefix reads them. */
-    long bytesUnder(String prefix) {
-        return bytesByPrefix.computeIfAbsent(prefix, unknown -> {
+    /** Returns the amount of the records with a prefix. Only the first call for a prefix reads them. */
+    Amount under(String prefix) {
+        return byPrefix.computeIfAbsent(prefix, unknown -> {
             prefixLengths.add(prefix.length());
             return byKey.tailMap(prefix, true).values().stream()
                     .takeWhile(record -> record.key.startsWith(prefix))
-                    .mapToLong(RecordState::size)
-                    .sum();
+                    .map(record -> new Amount(1, record.size()))
+                    .reduce(Amount.NONE, Amount::plus);
         });
     }
 
     void forgetPrefixes() {
-        bytesByPrefix.clear();
+        byPrefix.clear();
         prefixLengths.clear();
     }
 

@@ -71,6 +71,10 @@ final class SessionState extends Timed {
         return AuxiliarySessions.isMarked(id, secret);
     }
 
+    boolean isOfWrite() {
+        return AuxiliarySessions.isOfWrite(id, secret, ttlNanos);
+    }
+
     ReplyWindow window() {
         if (replies == null) {
             replies = new ReplyWindow();

@@ -100,16 +100,16 @@ class HoldingsTest {
         put("zoo/1", 1);
         assertThat(holdings().recordBytes("team/1")).isEqualTo(first);
         assertThat(holdings().recordBytes("team/2")).isZero();
-        assertThat(holdings().recordBytesUnder("team/")).isEqualTo(first);
+        assertThat(holdings().recordsUnder("team/")).isEqualTo(new Amount(1, first));
         put("t", 1);
         put("other/1", 1);
         put("team/1", 150);
         long second = Holdings.recordBytes(put("team/2", 10));
-        assertThat(holdings().recordBytesUnder("team/")).isEqualTo(first + 50 + second);
+        assertThat(holdings().recordsUnder("team/")).isEqualTo(new Amount(2, first + 50 + second));
         bench.apply(new Command.DeleteRecord(Origin.unnumbered(1), "team/1", Command.ANY_VERSION, Optional.empty()));
-        assertThat(holdings().recordBytesUnder("team/")).isEqualTo(second);
+        assertThat(holdings().recordsUnder("team/")).isEqualTo(new Amount(1, second));
         holdings().forgetPrefixes();
-        assertThat(holdings().recordBytesUnder("team/")).isEqualTo(second);
+        assertThat(holdings().recordsUnder("team/")).isEqualTo(new Amount(1, second));
     }
 
     @Test

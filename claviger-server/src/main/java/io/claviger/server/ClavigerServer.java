@@ -9,6 +9,7 @@ import io.claviger.server.history.HistoryTask;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.security.Network;
 import io.claviger.server.security.NodeAuthority;
 import io.claviger.server.sequencer.Sequencer;
@@ -88,10 +89,16 @@ public final class ClavigerServer implements AutoCloseable {
      *     running
      */
     public static ClavigerServer start(ServerConfig config) throws ServerStartException {
-        History history = new History();
+        return start(config, MemoryPlan.OF_PROCESS);
+    }
+
+    /** Starts a server within a plan. The state of a cluster's node has the plan of the process. */
+    static ClavigerServer start(ServerConfig config, MemoryPlan memory) throws ServerStartException {
+        History history = new History(memory);
         return config.cluster().isPresent()
                 ? open(
                         config,
+                        memory,
                         history,
                         (guard, loops, shutdown) -> new ClusterService(
                                 config,
@@ -102,26 +109,26 @@ public final class ClavigerServer implements AutoCloseable {
                                 shutdown,
                                 history,
                                 ClavigerServer::halt))
-                : start(config, history, machineLoop -> openState(config, machineLoop, history));
+                : start(config, memory, history, machineLoop -> openState(config, memory, machineLoop, history));
     }
 
     /** Starts a server with the given sequencer, which the history does not observe. */
     static ClavigerServer start(ServerConfig config, Ordering ordering) throws ServerStartException {
-        return start(config, new History(), ordering);
+        return start(config, MemoryPlan.OF_PROCESS, new History(), ordering);
     }
 
-    private static ClavigerServer start(ServerConfig config, History history, Ordering ordering)
+    private static ClavigerServer start(ServerConfig config, MemoryPlan memory, History history, Ordering ordering)
             throws ServerStartException {
-        return open(config, history, (guard, loops, shutdown) -> {
+        return open(config, memory, history, (guard, loops, shutdown) -> {
             EventExecutor machineLoop = loops.next();
             Sequencer sequencer = ordering.on(machineLoop);
             return new Fronts(config, guard, loops, machineLoop, sequencer, shutdown, history, ClusterControl.NONE);
         });
     }
 
-    private static ClavigerServer open(ServerConfig config, History history, Serving serving)
+    private static ClavigerServer open(ServerConfig config, MemoryPlan memory, History history, Serving serving)
             throws ServerStartException {
-        Guard guard = openGuard(config);
+        Guard guard = openGuard(config, memory);
         EventLoopGroup loops = Transport.newLoops(config.eventLoops(), "claviger");
         ClavigerServer server;
         try {
@@ -150,18 +157,19 @@ public final class ClavigerServer implements AutoCloseable {
         guard.close();
     }
 
-    private static Sequencer openState(ServerConfig config, EventExecutor machineLoop, History history)
-            throws IOException {
+    private static Sequencer openState(
+            ServerConfig config, MemoryPlan memory, EventExecutor machineLoop, History history) throws IOException {
         EngineObserver observer = config.console() ? history : EngineObserver.NONE;
         Optional<Path> directory = config.dataDirectory();
         return directory.isEmpty()
-                ? new VolatileSequencer(machineLoop, observer)
+                ? new VolatileSequencer(machineLoop, observer, memory)
                 : Recovery.start(
                         machineLoop,
                         directory.get(),
                         config.ldlm().leaseAfterRestart(),
                         ClavigerServer::halt,
-                        observer);
+                        observer,
+                        memory);
     }
 
     private void keep(History history, ServerConfig config) {
@@ -236,13 +244,13 @@ public final class ClavigerServer implements AutoCloseable {
         terminated.join();
     }
 
-    private static Guard openGuard(ServerConfig config) throws ServerStartException {
+    private static Guard openGuard(ServerConfig config, MemoryPlan memory) throws ServerStartException {
         try {
             if (config.cluster().isPresent()) {
                 NodeAuthority.check(
                         config.security(), config.cluster().get().tls().map(ClusterConfig.NodeTls::authority));
             }
-            return Guard.open(config.security(), config.maxConnections());
+            return Guard.open(config.security(), config.maxConnections(), memory);
         } catch (BadSecurityFileException bad) {
             throw new ServerStartException(Reason.BAD_FILE, String.valueOf(bad.getMessage()), bad);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.AccessRules;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import java.io.IOException;
@@ -34,6 +35,16 @@ public final class AccessServer implements AutoCloseable {
     /** Starts a server with further settings. */
     public AccessServer(
             Path directory, Security.Builder security, UnaryOperator<ServerConfig.Builder> more, String... entries) {
+        this(directory, MemoryPlan.OF_PROCESS, security, more, entries);
+    }
+
+    /** Starts a server that uses only a part of the heap. */
+    public AccessServer(
+            Path directory,
+            MemoryPlan memory,
+            Security.Builder security,
+            UnaryOperator<ServerConfig.Builder> more,
+            String... entries) {
         file = directory.resolve("access.yaml");
         write(entries);
         ServerConfig.Builder config = ServerConfig.builder()
@@ -42,7 +53,7 @@ public final class AccessServer implements AutoCloseable {
                 .httpPort(0)
                 .security(security.accessFile(file).build());
         try {
-            server = ClavigerServer.start(more.apply(config).build());
+            server = ClavigerServer.start(more.apply(config).build(), memory);
         } catch (ServerStartException failed) {
             throw new IllegalStateException(failed);
         }

@@ -5,6 +5,7 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Limits;
 import io.claviger.server.durable.DiskFaults;
 import io.claviger.server.durable.Recovery;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Shortage;
 import java.net.InetSocketAddress;
@@ -27,7 +28,12 @@ public final class FullServer implements AutoCloseable {
                 .build();
         server = ClavigerServer.start(config, executor -> {
             sequencer.complete(Recovery.start(
-                    executor, data, Duration.ofMinutes(10), Throwable::printStackTrace, EngineObserver.NONE));
+                    executor,
+                    data,
+                    Duration.ofMinutes(10),
+                    Throwable::printStackTrace,
+                    EngineObserver.NONE,
+                    MemoryPlan.OF_PROCESS));
             return sequencer.join();
         });
     }

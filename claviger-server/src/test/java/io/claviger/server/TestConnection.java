@@ -39,6 +39,7 @@ public final class TestConnection implements AutoCloseable {
     private Response.@Nullable Opened opened;
     private long frames;
     private long numbers;
+    private long acknowledged;
 
     /** Connects, and sends the byte and the version with which the protocol begins. */
     public TestConnection(InetSocketAddress server) {
@@ -96,12 +97,17 @@ public final class TestConnection implements AutoCloseable {
     /** Sends requests in one frame. */
     public void send(Request... requests) {
         ByteWriter out = new ByteWriter();
-        int begin = ClientFrame.begin(++frames, 0, out);
+        int begin = ClientFrame.begin(++frames, acknowledged, out);
         for (Request request : requests) {
             ClientFrame.write(request, out);
         }
         ClientFrame.end(begin, out);
         write(out.toByteArray());
+    }
+
+    /** Lets the next frame acknowledge all replies so far. */
+    public void acknowledge() {
+        acknowledged = numbers;
     }
 
     /** Sends bytes without changes. */

@@ -1,5 +1,6 @@
 package io.claviger.server.access;
 
+import io.claviger.engine.ActorNames;
 import io.claviger.engine.Event;
 import io.claviger.internal.ClientLabel;
 import io.claviger.internal.DerivedNames;
@@ -94,6 +95,11 @@ public final class Caller {
         return last.identity;
     }
 
+    /** Returns all entries of the file: the same object until the file changes. */
+    public List<Identity> allIdentities() {
+        return file == null ? List.of() : file.rules().identities();
+    }
+
     // ------------------------------------------------------------------------------------------ roles
 
     /** Returns whether the caller has a role for a lock. */
@@ -149,7 +155,7 @@ public final class Caller {
         for (Event.Wait wait : cycle) {
             boolean hidden = !maySeeLock(wait.name());
             if (!hidden || !hiding) {
-                shown.add(hidden ? HIDDEN : wait);
+                shown.add(hidden ? HIDDEN : new Event.Wait(ActorNames.shown(wait.actor()), wait.name()));
             }
             hiding = hidden;
         }

@@ -93,12 +93,13 @@ public record Permission(String pattern, Set<Role> roles, int line) {
         return isPrefix() ? name.startsWith(stem()) : name.equals(pattern);
     }
 
-    boolean isPrefix() {
+    /** Returns whether the pattern ends with {@code *}. */
+    public boolean isPrefix() {
         return pattern.endsWith("*");
     }
 
     /** Returns the pattern without its {@code *}. */
-    String stem() {
+    public String stem() {
         return isPrefix() ? pattern.substring(0, pattern.length() - 1) : pattern;
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger.server.durable;
 
+import io.claviger.server.security.MemoryPlan;
 import java.lang.ref.SoftReference;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
@@ -14,8 +15,6 @@ import java.util.List;
  * gives up after a few of these.
  */
 final class HeapReserve {
-    private static final int PART_OF_HEAP = 16;
-    private static final long MAX_BYTES = 64L << 20;
 
     /** The reserve is allocated in pieces, so that its own allocation cannot exhaust the heap. */
     private static final int PIECES = 32;
@@ -23,8 +22,7 @@ final class HeapReserve {
     /** The task gives up after this many collections in a row that left less than half the size of the reserve free. */
     private static final int MAX_POOR_COLLECTIONS = 3;
 
-    private final int pieceBytes =
-            (int) (Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / PART_OF_HEAP) / PIECES);
+    private final int pieceBytes = (int) (MemoryPlan.OF_PROCESS.freeBesideCopy() / PIECES);
     private final List<SoftReference<byte[]>> pieces = new ArrayList<>();
     private WeakReference<Object> untilCollection = new WeakReference<>(new Object());
     private int poorCollections;

@@ -2,6 +2,7 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.LockMachine;
 import io.claviger.server.log.ReplicatedLog;
+import io.claviger.server.security.MemoryPlan;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LoggedState extends StateCopy implements ReplicatedLog.Replica {
     private final Consumer<Throwable> halt;
+    private final MemoryPlan memory;
     private volatile @Nullable ReplicatedSequencer leading;
     private volatile boolean diskFull;
 
@@ -23,7 +25,16 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
      * @param halt ends the process. Called when the log or the engine has failed
      */
     public LoggedState(Consumer<Throwable> halt) {
+        this(halt, MemoryPlan.OF_PROCESS);
+    }
+
+    LoggedState(Consumer<Throwable> halt, MemoryPlan memory) {
         this.halt = halt;
+        this.memory = memory;
+    }
+
+    MemoryPlan memory() {
+        return memory;
     }
 
     /** Returns the action that ends the process. */

@@ -8,7 +8,7 @@ import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.log.FileLog;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.log.SnapshotTask;
-import io.claviger.server.sequencer.VolatileSequencer;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.spi.TimeSource;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
@@ -48,11 +48,12 @@ public final class Recovery {
             Path directory,
             Duration keptLease,
             Consumer<Throwable> halt,
-            EngineObserver observer)
+            EngineObserver observer,
+            MemoryPlan memory)
             throws IOException {
         FileLog log = FileLog.open(directory);
         try {
-            LoggedState state = new LoggedState(halt);
+            LoggedState state = new LoggedState(halt, memory);
             log.start(state);
             log.upgradeFormat();
             ReplicatedSequencer started = lead(executor, log, state, keptLease, observer);
@@ -103,26 +104,19 @@ public final class Recovery {
             Duration keptLease,
             EngineObserver observer)
             throws IOException {
-        Command.LimitMemory limits =
-                VolatileSequencer.limits(Runtime.getRuntime().maxMemory());
+        MemoryPlan memory = state.memory();
         if (state.machine() == null) {
-            begin(log, newMachine(time.wallMillis()));
+            begin(log, newMachine(time.wallMillis(), memory));
         }
         LockMachine machine = Objects.requireNonNull(state.machine(), "the log has confirmed the state");
         machine.observe(observer);
-        ReplicatedSequencer leading = new ReplicatedSequencer(
-                loop,
-                isOnLoop,
-                time,
-                log,
-                state.halt(),
-                machine,
-                Runtime.getRuntime().maxMemory());
+        ReplicatedSequencer leading =
+                new ReplicatedSequencer(loop, isOnLoop, time, log, state.halt(), machine, memory.waitingForDisk());
         Command raise = new CounterFloor(time.wallMillis()).raise(machine);
         state.leadBy(leading);
         // The log keeps the order of the commands, so nothing is granted before this one.
         var unused = leading.submit(raise);
-        loop.execute(() -> leading.takeOver(limits, keptLease));
+        loop.execute(() -> leading.takeOver(memory.engineLimits(), keptLease));
         return leading;
     }
 
@@ -146,14 +140,14 @@ public final class Recovery {
         }
         begin(
                 log,
-                before.isEmpty() ? newMachine(System.currentTimeMillis()) : Objects.requireNonNull(before.machine()));
+                before.isEmpty()
+                        ? newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS)
+                        : Objects.requireNonNull(before.machine()));
     }
 
-    private static LockMachine newMachine(long wallMillis) throws IOException {
-        Command.LimitMemory limits =
-                VolatileSequencer.limits(Runtime.getRuntime().maxMemory());
+    private static LockMachine newMachine(long wallMillis, MemoryPlan memory) throws IOException {
         long start = new CounterFloor(wallMillis).start();
-        return new LockMachine(start, new SecureRandom().nextLong(), limits.recordBytes(), limits.allBytes());
+        return new LockMachine(start, new SecureRandom().nextLong(), memory.records(), memory.state());
     }
 
     /** Writes the first entries of a new log, which contain the state. <b>Blocks</b> until they are durable. */

@@ -105,8 +105,8 @@ public final class ReplicatedSequencer implements Sequencer {
             ReplicatedLog entries,
             Consumer<Throwable> halt,
             LockMachine machine,
-            long heapBytes) {
-        this.waiting = new WaitingCommands(heapBytes);
+            long waitingBytes) {
+        this.waiting = new WaitingCommands(waitingBytes);
         this.loop = loop;
         this.isOnLoop = isOnLoop;
         this.time = time;

@@ -22,8 +22,6 @@ final class WaitingCommands {
     /** No valid command that renews or ends something takes more memory than this. */
     static final int LONG_BYTES = 8 * 1024;
 
-    private static final long MAX_BYTES = 128L << 20;
-    private static final int PART_OF_HEAP = 16;
     private static final int PART_OF_FREE = 8;
 
     /** The part of the limit that long commands leave to short ones. The sessions may overrun the limit by as much. */
@@ -36,8 +34,8 @@ final class WaitingCommands {
     private final Set<Long> opening = new HashSet<>();
     private volatile long bytes;
 
-    WaitingCommands(long heapBytes) {
-        this.limit = Math.min(MAX_BYTES, heapBytes / PART_OF_HEAP);
+    WaitingCommands(long limitBytes) {
+        this.limit = limitBytes;
     }
 
     long allowanceBytes() {

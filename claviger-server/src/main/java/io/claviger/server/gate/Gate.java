@@ -1,5 +1,6 @@
 package io.claviger.server.gate;
 
+import io.claviger.engine.ActorNames;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Holdings;
@@ -28,12 +29,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A front checks a query with {@link #refusal}, and filters a listing with the methods of {@link Caller}.
  */
 public final class Gate {
+    /** How long a refusal at the share of an identity is reported as a shortage. */
+    private static final long SHORTAGE_NANOS = 60_000_000_000L;
+
     private final Sequencer sequencer;
     private final Audit audit;
     private final Map<String, Quota> quotas = new ConcurrentHashMap<>();
 
     /** The sessions of named callers that have a client now. */
     private final Map<Long, Subscriber> subscribers = new ConcurrentHashMap<>();
+
+    private volatile long shortageEndNanos = System.nanoTime();
 
     private record Subscriber(Caller caller, Consumer<Event.Notice> observer) {}
 
@@ -50,6 +56,11 @@ public final class Gate {
     /** Returns the sequencer, for queries and for its limits. A front must not submit commands to it. */
     public Sequencer sequencer() {
         return sequencer;
+    }
+
+    /** Returns whether an identity was refused at its share within the last minute (A6). */
+    public boolean isShareFull() {
+        return System.nanoTime() - shortageEndNanos < 0;
     }
 
     /** Returns the way to the engine for one caller. A connection keeps it, so that a command allocates nothing here. */
@@ -158,13 +169,11 @@ public final class Gate {
          * {@code denial}. A new session gets the caller's identity, and a deadlock names only what the caller may see.
          */
         public CompletionStage<Event.Reply> submit(Command command) {
-            if (!caller.isNamed()) {
-                return sequencer.submit(command);
-            }
-            Command owned = command instanceof Command.OpenSession open ? owned(open) : command;
-            CompletionStage<Event.Reply> reply = caller.identity().limits().equals(Identity.Limits.NONE)
-                    ? sequencer.submit(owned, roles)
-                    : submitWithinLimits(owned);
+            CompletionStage<Event.Reply> reply = caller.isNamed()
+                            && (Share.concerns(command)
+                                    || !caller.identity().limits().equals(Identity.Limits.NONE))
+                    ? submitWithinLimits(owned(command))
+                    : submitBeyondLimits(command);
             boolean mayDeadlock = command instanceof Command.Acquire acquire
                     && !acquire.actor().isEmpty();
             return mayDeadlock ? reply.thenApply(this::visible) : reply;
@@ -175,9 +184,7 @@ public final class Gate {
          * an {@link Command.Acquire}.
          */
         public CompletionStage<Event.Reply> submitBeyondLimits(Command command) {
-            return caller.isNamed()
-                    ? sequencer.submit(command instanceof Command.OpenSession open ? owned(open) : command, roles)
-                    : sequencer.submit(command);
+            return caller.isNamed() ? sequencer.submit(owned(command), roles) : sequencer.submit(command);
         }
 
         /** Returns and records the refusal that a command would get for lack of a role. Must be called in a query. */
@@ -216,7 +223,39 @@ public final class Gate {
             return Permissions.isOwn(caller, session, machine.holdings().sessionOf(key), machine.holdings());
         }
 
-        private Command owned(Command.OpenSession open) {
+        /** Returns a command whose session or actor has the caller's identity (A2, A8). */
+        private Command owned(Command command) {
+            if (command instanceof Command.Acquire ask && isOwnActor(ask.actor())) {
+                return new Command.Acquire(
+                        ask.origin(),
+                        ask.name(),
+                        ask.key(),
+                        ask.permits(),
+                        ask.capacity(),
+                        ask.leaseNanos(),
+                        ask.waiting(),
+                        ask.renewing(),
+                        ActorNames.of(caller.name(), ask.actor()),
+                        ask.minimumNanos());
+            }
+            if (command instanceof Command.Adopt adopt && isOwnActor(adopt.actor())) {
+                return new Command.Adopt(
+                        adopt.origin(),
+                        adopt.ticket(),
+                        adopt.key(),
+                        adopt.leaseNanos(),
+                        adopt.renewing(),
+                        ActorNames.of(caller.name(), adopt.actor()));
+            }
+            return command instanceof Command.OpenSession open ? ownSession(open) : command;
+        }
+
+        /** The shared password has the actors of a server without an access file. */
+        private boolean isOwnActor(String actor) {
+            return !actor.isEmpty() && !caller.address().isEmpty();
+        }
+
+        private Command ownSession(Command.OpenSession open) {
             // An invalid label stays invalid, although the identity's prefix would cut it.
             boolean valid = open.label().length() <= Limits.MAX_LABEL_LENGTH;
             return new Command.OpenSession(
@@ -229,8 +268,9 @@ public final class Gate {
         }
 
         private CompletionStage<Event.Reply> submitWithinLimits(Command command) {
-            Quota.Reservation reservation =
-                    quotas.computeIfAbsent(caller.name(), name -> new Quota()).new Reservation();
+            Quota quota = quotas.computeIfAbsent(
+                    caller.name(), name -> new Quota(() -> shortageEndNanos = System.nanoTime() + SHORTAGE_NANOS));
+            Quota.Reservation reservation = quota.new Reservation();
             CompletionStage<Event.Reply> reply = sequencer.submit(command, (same, machine) -> {
                 Event.Rejected refusal = withoutRole(command, machine);
                 String denial = refusal == null ? reservation.take(caller, command, machine.holdings()) : null;

@@ -1,5 +1,7 @@
 package io.claviger.server.gate;
 
+import io.claviger.engine.Amount;
+import io.claviger.engine.AuxiliarySessions;
 import io.claviger.engine.Command;
 import io.claviger.engine.Holdings;
 import io.claviger.engine.OwnerKey;
@@ -12,8 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one identity within its limits (A5). The engine knows what the identity has. This class adds the commands that
- * were accepted and still wait for the disk. Thread-safe.
+ * Keeps one identity within its limits (A5) and its {@link Share}. The engine knows what the identity has. This class adds
+ * the commands that were accepted and still wait for the disk. Thread-safe.
  */
 final class Quota {
     /** The longest record of a job that has ended: its result, which encoding may triple, and its other fields. */
@@ -29,26 +31,45 @@ final class Quota {
     private @Nullable Identity entry;
     private @Nullable WritableRecords writable;
 
+    private final Share share = new Share();
+    private final Runnable shareIsFull;
+
+    /** @param shareIsFull runs when the share refuses a command */
+    Quota(Runnable shareIsFull) {
+        this.shareIsFull = shareIsFull;
+    }
+
     /** The part of the limits that one command takes, from its admission until its reply. */
     final class Reservation {
         private int session;
         private int claim;
         private long bytes;
+        private Amount growth = Amount.NONE;
         private @Nullable OwnerKey release;
 
         /** Reserves what a command needs. Returns the refusal as a sentence; null if the command is within the limits. */
         @Nullable
         String take(Caller caller, Command command, Holdings holdings) {
             synchronized (Quota.this) {
+                Amount added = Share.growth(command, holdings);
+                String beyondShare = share.denial(caller, command, added, holdings);
+                if (beyondShare != null
+                        && !(command instanceof Command.PutRecord report && isReport(report, holdings))) {
+                    shareIsFull.run();
+                    return beyondShare;
+                }
                 Identity identity = caller.identity();
                 Identity.Limits limits = identity.limits();
-                if (command instanceof Command.OpenSession) {
-                    if (sessionsOf(caller, holdings) >= limits.sessions()) {
+                if (command instanceof Command.OpenSession open
+                        && !AuxiliarySessions.isOfWrite(open.session(), open.secret(), open.ttlNanos())) {
+                    if (limits.sessions() != Identity.Limits.UNLIMITED
+                            && sessionsOf(caller, holdings) >= limits.sessions()) {
                         return denial(caller, "sessions", limits.sessions(), "Close a client");
                     }
                     session = 1;
                 } else if (command instanceof Command.Acquire || command instanceof Command.Adopt) {
-                    if (isAtClaimLimit(caller, command, holdings, limits.claims())) {
+                    if (limits.claims() != Identity.Limits.UNLIMITED
+                            && isAtClaimLimit(caller, command, holdings, limits.claims())) {
                         return denial(caller, "claims", limits.claims(), "Release a lock or stop waiting for one");
                     }
                     claim = 1;
@@ -65,6 +86,8 @@ final class Quota {
                     release = end.key();
                 }
                 count(1);
+                growth = added;
+                share.begin(growth);
                 return null;
             }
         }
@@ -73,6 +96,7 @@ final class Quota {
         void end() {
             synchronized (Quota.this) {
                 count(-1);
+                share.end(growth);
                 if (release != null) {
                     released.remove(release);
                 }
@@ -124,7 +148,7 @@ final class Quota {
             entry = identity;
             writable = WritableRecords.of(identity);
         }
-        return writable.bytes(holdings) + recordBytes + more <= limit;
+        return writable.amount(holdings).bytes() + recordBytes + more <= limit;
     }
 
     private static String denial(Caller caller, String field, long limit, String remedy) {

@@ -1,15 +1,16 @@
 package io.claviger.server.gate;
 
+import io.claviger.engine.Amount;
 import io.claviger.engine.Holdings;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Permission;
 import io.claviger.server.access.Role;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The records that an identity may write, including those of its jobs and pools. No record matches twice.
@@ -34,13 +35,7 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
                 (isPrefix ? prefixes : keys).add(DerivedNames.poolRecord(name));
             }
         }
-        // In sorted order, a prefix comes before the longer ones that it covers.
-        List<String> shortest = new ArrayList<>();
-        for (String prefix : prefixes) {
-            if (!covers(shortest, prefix)) {
-                shortest.add(prefix);
-            }
-        }
+        List<String> shortest = NestedPrefixes.outermost(prefixes.stream());
         return new WritableRecords(
                 shortest, keys.stream().filter(key -> !covers(shortest, key)).toList());
     }
@@ -49,8 +44,10 @@ record WritableRecords(List<String> prefixes, List<String> keys) {
         return prefixes.stream().anyMatch(key::startsWith);
     }
 
-    long bytes(Holdings holdings) {
-        return prefixes.stream().mapToLong(holdings::recordBytesUnder).sum()
-                + keys.stream().mapToLong(holdings::recordBytes).sum();
+    Amount amount(Holdings holdings) {
+        return Stream.concat(
+                        prefixes.stream().map(holdings::recordsUnder),
+                        keys.stream().map(holdings::recordBytes).map(bytes -> new Amount(Long.signum(bytes), bytes)))
+                .reduce(Amount.NONE, Amount::plus);
     }
 }

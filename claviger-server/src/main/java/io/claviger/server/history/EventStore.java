@@ -20,14 +20,17 @@ final class EventStore {
     /** How many events of one lock are kept. Events without a lock count together by their kind. */
     static final int MAX_EVENTS_PER_LOCK = 100;
 
-    /** The limit for all texts in the events, because names can be long. They take at most a 128th of the heap. */
-    static final int MAX_CHARACTERS =
-            (int) Math.min(4_000_000, Runtime.getRuntime().maxMemory() / 256);
+    /** The limit for all texts in the events, because names can be long. */
+    private final long maxCharacters;
 
     private final ConcurrentNavigableMap<Long, HistoryEvent> events = new ConcurrentSkipListMap<>();
     private final Map<String, TreeSet<Long>> byLock = new HashMap<>();
     private int count;
     private long characters;
+
+    EventStore(long textBytes) {
+        this.maxCharacters = textBytes / Character.BYTES;
+    }
 
     /** Adds an event, unless there is one with its number. */
     synchronized void add(HistoryEvent event) {
@@ -41,7 +44,7 @@ final class EventStore {
         if (ofLock.size() > MAX_EVENTS_PER_LOCK) {
             remove(ofLock.first());
         }
-        while (count > MAX_EVENTS || characters > MAX_CHARACTERS) {
+        while (count > MAX_EVENTS || characters > maxCharacters) {
             remove(events.firstKey());
         }
     }

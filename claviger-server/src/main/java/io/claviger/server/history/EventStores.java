@@ -9,8 +9,13 @@ import java.util.stream.Stream;
  * apart. Thread-safe; reading never waits.
  */
 final class EventStores {
-    private final EventStore releases = new EventStore();
-    private final EventStore others = new EventStore();
+    private final EventStore releases;
+    private final EventStore others;
+
+    EventStores(long textBytes) {
+        this.releases = new EventStore(textBytes / 2);
+        this.others = new EventStore(textBytes / 2);
+    }
 
     private EventStore of(HistoryEvent event) {
         return event.kind() == HistoryEvent.Kind.RELEASED ? releases : others;

@@ -5,6 +5,7 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.access.Caller;
 import io.claviger.server.metrics.LockMetrics;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import java.time.Instant;
@@ -43,8 +44,8 @@ public final class History implements EngineObserver {
 
     private final LockMetrics metrics = new LockMetrics();
 
-    private final EventStores own = new EventStores();
-    private final EventStores ofOtherNodes = new EventStores();
+    private final EventStores own;
+    private final EventStores ofOtherNodes;
     private final AtomicLong lastNumber = new AtomicLong(now());
     private final long begin = lastNumber.get();
     private final Map<Report, Integer> exitStatuses = new Notes<>(MAX_NOTES);
@@ -57,7 +58,15 @@ public final class History implements EngineObserver {
     private boolean omitsLoss;
 
     /** Creates an empty history. */
-    public History() {}
+    public History() {
+        this(MemoryPlan.OF_PROCESS);
+    }
+
+    /** Creates an empty history within a plan. */
+    public History(MemoryPlan memory) {
+        this.own = new EventStores(memory.history() / 2);
+        this.ofOtherNodes = new EventStores(memory.history() / 2);
+    }
 
     /** Returns the counters of everything that this history observes. */
     public LockMetrics metrics() {

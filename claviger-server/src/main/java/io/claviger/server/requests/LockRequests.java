@@ -5,6 +5,7 @@ import io.claviger.engine.LossReason;
 import io.claviger.engine.OwnerKey;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.requests.Outcome.Plain;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.ArrayDeque;
@@ -40,8 +41,7 @@ public final class LockRequests {
 
     // The fields below are confined to the engine's thread.
     private final Map<OwnerKey, Request> active = new HashMap<>();
-    private final EndedRequests ended =
-            new EndedRequests(System::nanoTime, Runtime.getRuntime().maxMemory());
+    private final EndedRequests ended = new EndedRequests(System::nanoTime, MemoryPlan.OF_PROCESS.endedRequests());
     private boolean closed;
 
     /** Creates the requests of a server. */

@@ -22,8 +22,6 @@ import java.util.function.Supplier;
 
 /** Reads and writes records for clients without a session. Thread-safe; the results never fail. */
 public final class RecordRequests {
-    /** How long the result of a write with an idempotency key is kept (H6). */
-    static final long KEPT_NANOS = 60_000_000_000L;
 
     private final Gate gate;
     private final MachineLoop loop;
@@ -80,7 +78,7 @@ public final class RecordRequests {
         return call(
                 from,
                 engine -> ifAllowed(engine, session, write, () -> {
-                    Command open = engine.open(session, SessionKind.TIMED, KEPT_NANOS, secret, "");
+                    Command open = engine.open(session, SessionKind.TIMED, AuxiliarySessions.WRITE_NANOS, secret, "");
                     CompletionStage<Event.Reply> attached = Engine.inSession(
                             write.isDueAtALimit() ? engine.submitBeyondLimits(open) : engine.submit(open),
                             engine.submit(new Command.AttachSession(session, secret, epoch)));

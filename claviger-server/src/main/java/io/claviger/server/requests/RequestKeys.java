@@ -8,17 +8,18 @@ import java.nio.ByteBuffer;
  * The sessions and keys of a request in the engine. They follow from its id, so every server finds
  * them again (H5), and the id itself is stored nowhere.
  *
+ * @param owner the {@link Requester#owner()}
  * @param holding the session of the grant. It has no time to live, and ends with its grant
  * @param waiting the session of the waiter. It expires when the client stops asking (H3)
  * @param grant the key of the grant
  * @param waiter the key of the waiter, and of its grant until the client collects that
  * @param ticket the key of the grant while it moves from one session to the other
  */
-record RequestKeys(long holding, long waiting, OwnerKey grant, OwnerKey waiter, OwnerKey ticket) {
+record RequestKeys(String owner, long holding, long waiting, OwnerKey grant, OwnerKey waiter, OwnerKey ticket) {
 
     static RequestKeys of(String owner, String id) {
         ByteBuffer bits = new Digest("request").add(owner).add(id).finish();
-        return new RequestKeys(bits.getLong(), bits.getLong(), key(bits), key(bits), key(bits));
+        return new RequestKeys(owner, bits.getLong(), bits.getLong(), key(bits), key(bits), key(bits));
     }
 
     private static OwnerKey key(ByteBuffer bits) {

@@ -7,33 +7,43 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the memory for unfinished requests and for answers that clients do not read. Together they may use an eighth
- * of the process's heap. Above that, the connection with the largest part is closed. Thread-safe.
+ * Limits the memory for unfinished requests and for answers that clients do not read. Above the limit,
+ * the identity that has the most loses its connection with the largest part (A6). Thread-safe.
  */
 public final class Backlog {
-    private static final int PART_OF_MEMORY = 8;
+
     private static final Logger log = LoggerFactory.getLogger(Backlog.class);
 
     private final long most;
+    private final Function<@Nullable SocketAddress, String> identities;
     private final Set<Part> parts = new HashSet<>();
     private final RareMessage closing = new RareMessage();
     private long total;
 
     /** Creates the limit for the heap of this process. */
     public Backlog() {
-        this(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY);
+        this(MemoryPlan.OF_PROCESS.backlog());
     }
 
     Backlog(long most) {
+        this(most, client -> "");
+    }
+
+    /** @param identities returns the identity of a client; empty if it has none */
+    Backlog(long most, Function<@Nullable SocketAddress, String> identities) {
         this.most = most;
+        this.identities = identities;
     }
 
     /** Returns the limit in bytes. */
@@ -71,13 +81,27 @@ public final class Backlog {
         }
         List<Part> tooMuch = new ArrayList<>();
         while (isMore && total > most) {
-            Part largest = Collections.max(parts, Comparator.comparingLong(each -> each.bytes));
+            Part largest = nextToClose();
             largest.isClosed = true;
             parts.remove(largest);
             total -= largest.bytes;
             tooMuch.add(largest);
         }
         return tooMuch;
+    }
+
+    private Part nextToClose() {
+        Map<String, Long> sums = new HashMap<>();
+        Map<String, Part> largest = new HashMap<>();
+        for (Part part : parts) {
+            if (part.identity.isEmpty()) {
+                part.identity = identities.apply(part.client);
+            }
+            sums.merge(part.identity, part.bytes, Long::sum);
+            largest.merge(part.identity, part, (one, other) -> one.bytes >= other.bytes ? one : other);
+        }
+        return Collections.max(
+                largest.values(), Comparator.comparingLong(part -> sums.getOrDefault(part.identity, 0L)));
     }
 
     private void close(Part part) {
@@ -97,6 +121,7 @@ public final class Backlog {
         private final Runnable close;
         private volatile long bytes;
         private boolean isClosed;
+        private String identity = "";
         private long unfinished;
         private boolean isSending;
 

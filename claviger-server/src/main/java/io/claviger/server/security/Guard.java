@@ -47,13 +47,19 @@ public final class Guard implements AutoCloseable {
     private final @Nullable PasswordCheck password;
     private final @Nullable AccessFile access;
     private final Places places;
-    private final Backlog backlog = new Backlog();
+    private final Backlog backlog;
+    private final MemoryPlan memory;
     private final Handshakes handshakes = new Handshakes();
     private final @Nullable ScheduledExecutorService looking;
     private volatile @Nullable RelayedClients relayed;
 
     private Guard(
-            @Nullable ReloadingTls tls, @Nullable Password password, @Nullable AccessFile access, int maxConnections) {
+            @Nullable ReloadingTls tls,
+            @Nullable Password password,
+            @Nullable AccessFile access,
+            int maxConnections,
+            MemoryPlan memory) {
+        this.memory = memory;
         this.tls = tls;
         this.access = access;
         this.password =
@@ -61,8 +67,9 @@ public final class Guard implements AutoCloseable {
         this.places = new Places(
                 Places.possible(maxConnections),
                 this.password != null,
-                Runtime.getRuntime().maxMemory(),
+                memory.connections(),
                 tls == null ? 0 : TLS_BYTES);
+        this.backlog = new Backlog(memory.backlog(), access == null ? client -> "" : places::identityAt);
         this.looking = tls == null && access == null ? null : startLooking(tls, access);
         if (access != null) {
             access.addListener(rules -> places.closeRemovedCallers());
@@ -78,15 +85,24 @@ public final class Guard implements AutoCloseable {
      * @throws BadSecurityFileException if one of the files cannot be used; then nothing keeps running
      */
     public static Guard open(Security security, int maxConnections) throws BadSecurityFileException {
+        return open(security, maxConnections, MemoryPlan.OF_PROCESS);
+    }
+
+    /** Does the same as the other method, within a plan. */
+    public static Guard open(Security security, int maxConnections, MemoryPlan memory) throws BadSecurityFileException {
         TlsFiles files = security.tls();
         Password password = security.loadPassword();
         return new Guard(
-                files == null ? null : new ReloadingTls(files), password, security.loadAccess(), maxConnections);
+                files == null ? null : new ReloadingTls(files),
+                password,
+                security.loadAccess(),
+                maxConnections,
+                memory);
     }
 
     /** Returns a guard without TLS and password, for {@link Security#none()}. */
     public static Guard none() {
-        return new Guard(null, null, null, Places.DEFAULT_LIMIT);
+        return new Guard(null, null, null, Places.DEFAULT_LIMIT, MemoryPlan.OF_PROCESS);
     }
 
     /** Returns the password check; empty if clients need no password. */
@@ -97,6 +113,11 @@ public final class Guard implements AutoCloseable {
     /** Returns the identities; empty if the server has no access file. */
     public Optional<AccessFile> access() {
         return Optional.ofNullable(access);
+    }
+
+    /** Returns the division of the heap. */
+    public MemoryPlan memory() {
+        return memory;
     }
 
     /** Returns the limit of connections. */

@@ -3,7 +3,6 @@ package io.claviger.server.security;
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Identity;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
@@ -15,7 +14,10 @@ import java.util.function.LongSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the caller for a password or a certificate. Delays the results for addresses that have sent wrong passwords. Thread-safe; never blocks. */
+/**
+ * Finds the caller for a password or a certificate. Delays the results for addresses that have sent wrong passwords, except
+ * for the passwords of the access file, which are too random to guess (A7). Thread-safe; never blocks.
+ */
 public final class PasswordCheck {
     private final @Nullable Password password;
     private final @Nullable AccessFile access;
@@ -34,7 +36,7 @@ public final class PasswordCheck {
 
     /**
      * A result that must not be revealed before the delay has passed, neither by an answer nor by a change of
-     * behaviour. A right password from an address with recent failures waits as long as a wrong one.
+     * behaviour. The shared password from an address with recent failures waits as long as a wrong one.
      *
      * @param delayNanos how long to wait; 0 or more
      * @param found the caller with the password; null unless the password is right
@@ -67,11 +69,6 @@ public final class PasswordCheck {
         return judge(from, List.of(attempt));
     }
 
-    /** Compares without counting the attempt. For connections that have already sent the right password. */
-    public boolean isRight(byte[] attempt) {
-        return find(List.of(attempt)) != null;
-    }
-
     /**
      * Recognizes a password on a connection that has sent a right one before, without a delay. So an attacker on the same
      * machine cannot slow down connected clients. If the result is empty, the front must {@link #judge} the attempt.
@@ -84,7 +81,7 @@ public final class PasswordCheck {
         Caller caller = place.isPasswordAccepted() ? find(readings) : null;
         // People choose the shared password, so another identity must not be able to guess it quickly.
         return Optional.ofNullable(caller)
-                .filter(found -> !found.name().equals(Identity.SHARED) || place.belongsTo(found));
+                .filter(found -> !found.isNamed() || !isShared(readings) || place.belongsTo(found));
     }
 
     /**
@@ -114,11 +111,15 @@ public final class PasswordCheck {
 
     /** Checks an attempt with several readings, such as a header with or without a scheme. One of them must match. */
     Judgement judge(@Nullable SocketAddress from, List<byte[]> readings) {
+        Caller caller = find(readings);
+        // The access file may also have the hash of the shared password.
+        if (!isShared(readings) && caller != null) {
+            return new Judgement(Verdict.RIGHT, 0, caller);
+        }
         long delayNanos = throttle.attempt(from);
         if (delayNanos == Throttle.TOO_MANY) {
             return new Judgement(Verdict.TOO_MANY, 0, null);
         }
-        Caller caller = find(readings);
         if (caller != null) {
             return new Judgement(Verdict.RIGHT, delayNanos, caller);
         }
@@ -131,19 +132,27 @@ public final class PasswordCheck {
 
     /**
      * Returns whether an attempt is a removed password. Its clients retry until their sessions end, which must not delay the
-     * other identities at their address. Among several readings, another one could be a guess.
+     * shared password at their address. Among several readings, another one could be a guess.
      */
     private boolean isRemoved(List<byte[]> readings) {
         return access != null && readings.size() == 1 && access.hasRemoved(readings.get(0));
     }
 
-    /** Returns the caller with one of the readings as its password; null if there is none. Does not count the attempt. */
-    private @Nullable Caller find(List<byte[]> readings) {
+    private boolean isShared(List<byte[]> readings) {
         boolean shared = false;
-        Caller found = null;
         for (byte[] reading : readings) {
             // Compare all of them, so that the time does not reveal which one matched.
             shared |= password != null && password.matches(reading);
+        }
+        return shared;
+    }
+
+    /** Returns the caller with one of the readings as its password; null if there is none. Does not count the attempt. */
+    private @Nullable Caller find(List<byte[]> readings) {
+        boolean shared = isShared(readings);
+        Caller found = null;
+        for (byte[] reading : readings) {
+
             if (access != null && reading.length > 0) {
                 String hash = AccessRules.hash(reading);
                 found = Caller.of(access, rules -> rules.byPasswordHash(hash)).orElse(found);

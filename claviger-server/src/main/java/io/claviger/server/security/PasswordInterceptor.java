@@ -118,8 +118,10 @@ public final class PasswordInterceptor implements ServerInterceptor {
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
-        if (place != null) {
-            place.identified(caller);
+        if (place != null && !place.identified(caller)) {
+            call.close(Status.UNAVAILABLE.withDescription(Refusals.OF_IDENTITY), new Metadata());
+            place.close();
+            return new ServerCall.Listener<>() {};
         }
         return caller.isNamed()
                 ? Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next)

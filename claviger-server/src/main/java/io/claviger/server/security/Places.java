@@ -1,6 +1,7 @@
 package io.claviger.server.security;
 
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.Reserve;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -26,12 +27,13 @@ import org.slf4j.LoggerFactory;
  * <ul>
  * <li>An address may use at most half of the places that other addresses have left, but at least 64. So one machine
  *     alone cannot keep all others out.
- *   <li>The connections may use a quarter of the heap, and an address no more than is then still free. Each protocol
+ *   <li>The connections have a limit of memory, and an address may use no more than is then still free. Each protocol
  *       says how much memory one of its connections takes.
  * <li>If the server has a password, clients that have not sent it yet may use an eighth of the places, and each has 30
  *     s. When there are too many, the one that has waited longest is closed. Regular clients send the password at once.
  * <li>A connection whose call waits for a lock counts in the limit of waiting calls, instead of the places and the memory of
  *     its address.
+ * <li>In each of these limits, an identity must leave the {@link Reserve}.
  * </ul>
  */
 public final class Places {
@@ -47,13 +49,14 @@ public final class Places {
     /** The limit of waiting calls, if the heap and the places suffice. */
     public static final int MAX_WAITING = 10_000;
 
-    /** The approximate memory that a waiting call adds to its connection. All may take a quarter of the heap. */
+    /** The approximate memory that a waiting call adds to its connection. */
     private static final int WAITING_BYTES = 6 * 1024;
 
     /** Waiting calls may use three fifths of the places. The rest is for holders, which must renew. */
     private static final double SHARE_OF_WAITING = 0.6;
 
-    private static final int PART_OF_HEAP = 4;
+    /** For the same reason, waiting calls may not use this part of the memory. */
+    private static final int PART_OF_HOLDERS = 8;
 
     /** Clients that have not sent the password may use one in this many places. */
     private static final int PART_OF_STRANGERS = 8;
@@ -71,8 +74,10 @@ public final class Places {
     private final boolean asksForProof;
     private final long allBytes;
     private final int tlsBytes;
-    private final Map<String, Long> bytesFrom = new HashMap<>();
-    private final Map<String, Integer> takenFrom = new HashMap<>();
+    private final Tally<String> byNetwork = new Tally<>();
+    private final Tally<String> byIdentity = new Tally<>();
+    private final Tally<List<String>> byNetworkAndIdentity = new Tally<>();
+    private final Tally<String> waitingByIdentity = new Tally<>();
     private final Map<SocketAddress, Place> byAddress = new HashMap<>();
     private final Set<Place> strangers = new LinkedHashSet<>();
     private final Set<Place> ofIdentities = new HashSet<>();
@@ -82,6 +87,7 @@ public final class Places {
     private int waiting;
     private int taken;
     private long takenBytes;
+    private long waitingBytes;
 
     /**
      * Creates the limit.
@@ -90,15 +96,15 @@ public final class Places {
      * @param asksForProof whether clients must send a password, after which {@link Place#passwordAccepted()} is called
      */
     public Places(int all, boolean asksForProof) {
-        this(all, asksForProof, Runtime.getRuntime().maxMemory(), 0);
+        this(all, asksForProof, MemoryPlan.OF_PROCESS.connections(), 0);
     }
 
-    /** Creates the limit for a heap, and for connections that need more memory because they are encrypted. */
-    Places(int all, boolean asksForProof, long heapBytes, int tlsBytes) {
-        this.allBytes = heapBytes / PART_OF_HEAP;
+    /** Creates the limit with its memory, for connections that need more memory because they are encrypted. */
+    Places(int all, boolean asksForProof, long allBytes, int tlsBytes) {
+        this.allBytes = allBytes;
         this.tlsBytes = tlsBytes;
         this.all = all;
-        this.mostWaiting = Math.min(MAX_WAITING, Math.min((long) (all * SHARE_OF_WAITING), allBytes / WAITING_BYTES));
+        this.mostWaiting = Math.min(MAX_WAITING, (long) (all * SHARE_OF_WAITING));
         this.asksForProof = asksForProof;
     }
 
@@ -155,10 +161,40 @@ public final class Places {
         return refusals;
     }
 
+    /** Returns the identity for which the connection of a client counts; empty if there is none. */
+    synchronized String identityAt(@Nullable SocketAddress client) {
+        Place place = byAddress.get(client);
+        return place == null ? "" : place.identity;
+    }
+
+    /** Returns how many more connections an address may open, whatever their memory. */
+    private int placesFor(int fromThere) {
+        return Math.min(all - taken, Math.max(ALWAYS, (all - taken + fromThere) / 2) - fromThere);
+    }
+
+    private long bytesFor(Tally.Sum there) {
+        return allBytes - takenBytes - (there.count() < ALWAYS ? 0 : there.bytes());
+    }
+
+    /** Returns whether the identity of a connection leaves the reserve, on the server and at its address. */
+    private boolean leavesReserve(Place place) {
+        Tally.Sum there = byNetwork.of(place.network);
+        return leavesReserve(byIdentity.of(place.identity), all - taken, allBytes - takenBytes)
+                && leavesReserve(
+                        byNetworkAndIdentity.of(List.of(place.network, place.identity)),
+                        placesFor(there.count()),
+                        bytesFor(there));
+    }
+
+    private static boolean leavesReserve(Tally.Sum used, long freePlaces, long freeBytes) {
+        return used.count() == 0
+                || Reserve.isLeft(used.count(), Math.min(freePlaces, freeBytes / (used.bytes() / used.count())));
+    }
+
     private synchronized boolean take(Place place, int bytes, @Nullable SocketAddress from) {
-        int fromThere = takenFrom.getOrDefault(place.network, 0);
-        int notOfOthers = all - taken + fromThere;
-        if (taken >= all || fromThere >= Math.max(ALWAYS, notOfOthers / 2)) {
+        Tally.Sum there = byNetwork.of(place.network);
+        int fromThere = there.count();
+        if (placesFor(fromThere) <= 0) {
             if (refusal.isDue()) {
                 log.warn(
                         "Connections of {} are refused: it has {}, and all clients have {} of {}",
@@ -169,8 +205,7 @@ public final class Places {
             }
             return false;
         }
-        long bytesThere = fromThere < ALWAYS ? 0 : bytesFrom.getOrDefault(place.network, 0L);
-        if (takenBytes + bytesThere + bytes + tlsBytes > allBytes) {
+        if (bytes + tlsBytes > bytesFor(there)) {
             if (refusal.isDue()) {
                 log.warn(
                         "Connections of {} are refused for lack of memory: it has {}, and all clients have {}. Raise the heap with -Xmx",
@@ -180,9 +215,8 @@ public final class Places {
             }
             return false;
         }
-        place.resize(bytes);
-        taken++;
-        takenFrom.put(place.network, fromThere + 1);
+        place.bytes = bytes + tlsBytes;
+        place.count(1);
         if (from != null) {
             byAddress.put(from, place);
         }
@@ -223,6 +257,10 @@ public final class Places {
         private final @Nullable SocketAddress from;
         private final Runnable close;
         private String network;
+
+        /** The identity that has used the connection last; empty if there is none. */
+        private String identity = "";
+
         private boolean left;
         private boolean waits;
         private int bytes;
@@ -253,19 +291,66 @@ public final class Places {
         /**
          * Records that the client has proved an identity. The connection is closed when the access file no longer accepts
          * the newest credential of its first identity.
+         *
+         * @return false if the identity has too many connections for this new one. The front must refuse and close it
          */
-        public void identified(Caller proved) {
-            if (proved.isNamed()) {
-                synchronized (Places.this) {
-                    if (!left && (caller == null || caller.isSameAs(proved))) {
-                        caller = proved;
-                        ofIdentities.add(this);
-                    }
-                }
+        public boolean identified(Caller proved) {
+            if (proved.isNamed() && !countForIdentity(proved)) {
+                return false;
             }
             passwordAccepted();
             // The file may have changed while the result of the check was delayed.
             closeIfRemoved();
+            return true;
+        }
+
+        private boolean countForIdentity(Caller proved) {
+            synchronized (Places.this) {
+                if (left) {
+                    return true;
+                }
+                if (!identity.equals(proved.name())) {
+                    change(() -> identity = proved.name());
+                }
+                if (caller == null && !leavesReserve(this)) {
+                    if (refusal.isDue()) {
+                        log.warn(
+                                "Connections of {} are refused: it has {}, and the rest is reserved for other identities",
+                                identity,
+                                byIdentity.of(identity).count() - 1);
+                    }
+                    return false;
+                }
+                if (caller == null || caller.isSameAs(proved)) {
+                    caller = proved;
+                    ofIdentities.add(this);
+                }
+                return true;
+            }
+        }
+
+        /**
+         * Counts the connection for the address of a proxy's client from now on. Returns false, and changes nothing, if that
+         * address has its share already.
+         */
+        public boolean countFor(SocketAddress client) {
+            String wanted = Network.of(client);
+            synchronized (Places.this) {
+                if (left || wanted.equals(network)) {
+                    return true;
+                }
+                count(-1);
+                Tally.Sum there = byNetwork.of(wanted);
+                boolean fits = placesFor(there.count()) > 0 && bytes <= bytesFor(there);
+                network = fits ? wanted : network;
+                count(1);
+                return fits;
+            }
+        }
+
+        /** Closes the connection. */
+        void close() {
+            close.run();
         }
 
         /** Returns whether this is the first identity that the client has proved. */
@@ -285,52 +370,66 @@ public final class Places {
         /** Counts the connection as a waiting call until {@link #endWait}. Returns false if there are too many. */
         public boolean beginWait() {
             synchronized (Places.this) {
-                if (!waits && !left && waiting < mostWaiting) {
-                    waits = true;
-                    waiting++;
-                    leaveNetwork();
-                    countForNetwork(-bytes);
+                if (!waits && !left && mayWait()) {
+                    change(() -> waits = true);
                 }
                 return waits;
             }
+        }
+
+        private boolean mayWait() {
+            long freeBytes =
+                    Math.min(allBytes - takenBytes, allBytes - allBytes / PART_OF_HOLDERS - waitingBytes - bytes)
+                            - WAITING_BYTES;
+            return waiting < mostWaiting
+                    && freeBytes >= 0
+                    && leavesReserve(waitingByIdentity.of(identity), mostWaiting - waiting - 1, freeBytes)
+                    && leavesReserve(byIdentity.of(identity), all - taken, allBytes - takenBytes);
         }
 
         /** Counts the connection for its address again, if it has waited. */
         public void endWait() {
             synchronized (Places.this) {
                 if (waits) {
-                    waits = false;
-                    waiting--;
-                    takenFrom.merge(network, 1, Integer::sum);
-                    countForNetwork(bytes);
+                    change(() -> waits = false);
                 }
             }
-        }
-
-        private void leaveNetwork() {
-            takenFrom.computeIfPresent(network, (key, count) -> count == 1 ? null : count - 1);
         }
 
         /** Sets the memory of the connection, when its protocol is known. */
         public void resize(int protocolBytes) {
             synchronized (Places.this) {
                 if (!left) {
-                    count(protocolBytes + tlsBytes);
+                    change(() -> bytes = protocolBytes + tlsBytes);
                 }
             }
         }
 
-        private void count(int now) {
-            takenBytes += now - bytes;
-            if (!waits) {
-                countForNetwork(now - bytes);
-            }
-            bytes = now;
+        private void change(Runnable fields) {
+            count(-1);
+            fields.run();
+            count(1);
         }
 
-        private void countForNetwork(int more) {
-            long ofNetwork = bytesFrom.getOrDefault(network, 0L) + more;
-            bytesFrom.compute(network, (key, before) -> ofNetwork == 0 ? null : ofNetwork);
+        /** Adds (1) or removes (-1) this connection in all sums. */
+        private void count(int times) {
+            long memory = waits ? bytes + WAITING_BYTES : bytes;
+            taken += times;
+            takenBytes += times * memory;
+            if (waits) {
+                waiting += times;
+                waitingBytes += times * memory;
+            } else {
+                byNetwork.add(network, times, memory);
+            }
+            if (!identity.isEmpty()) {
+                byIdentity.add(identity, times, memory);
+                if (waits) {
+                    waitingByIdentity.add(identity, times, memory);
+                } else {
+                    byNetworkAndIdentity.add(List.of(network, identity), times, memory);
+                }
+            }
         }
 
         /** Frees the place, because the connection has ended. */
@@ -347,10 +446,8 @@ public final class Places {
         }
 
         private void free() {
-            taken--;
-            count(0);
-            endWait();
-            leaveNetwork();
+            count(-1);
+            waits = false;
             byAddress.remove(from, this);
         }
 

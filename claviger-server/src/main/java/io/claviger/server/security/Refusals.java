@@ -15,6 +15,10 @@ public final class Refusals {
     public static final String MESSAGE =
             "the server has too many connections, in all or from this host. Nothing was done. Close some, or try again later";
 
+    /** The error for an identity that has too many connections (A6). */
+    public static final String OF_IDENTITY =
+            "this identity has too many connections. Nothing was done. Close some, or try again later";
+
     /** How long a refused client of gRPC or HTTP has for its handshake and its request. */
     public static final Duration TIME = Duration.ofSeconds(5);
 

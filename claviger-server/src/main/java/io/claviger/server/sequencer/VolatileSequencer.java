@@ -3,8 +3,8 @@ package io.claviger.server.sequencer;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.security.MemoryPlan;
 import io.netty.util.concurrent.EventExecutor;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -39,14 +39,6 @@ public final class VolatileSequencer implements Sequencer {
      */
     static final long MAX_AHEAD_MICROS = 60_000_000L;
 
-    /**
-     * The parts of the heap for records, and for everything that clients store. A durable server has a second copy of all this while it
-     * makes a snapshot.
-     */
-    private static final long HEAPS_PER_RECORD_ROOM = 4;
-
-    private static final long HEAPS_PER_ROOM = 3;
-
     private static final Logger log = LoggerFactory.getLogger(VolatileSequencer.class);
     private static final Command.Tick TICK = new Command.Tick();
 
@@ -72,29 +64,22 @@ public final class VolatileSequencer implements Sequencer {
     }
 
     /** Creates an empty engine whose grants an observer sees. */
-    public VolatileSequencer(EventExecutor executor, EngineObserver observer) {
-        this(executor);
+    public VolatileSequencer(EventExecutor executor, EngineObserver observer, MemoryPlan plan) {
+        this(executor, System::nanoTime, plan);
         machine.observe(observer);
     }
 
     /** Creates an empty engine that reads a monotonic clock of the caller, in nanoseconds. */
     public VolatileSequencer(EventExecutor executor, LongSupplier monotonic) {
+        this(executor, monotonic, MemoryPlan.OF_PROCESS);
+    }
+
+    private VolatileSequencer(EventExecutor executor, LongSupplier monotonic, MemoryPlan plan) {
         this.executor = executor;
         this.monotonic = monotonic;
         this.clock = new MachineClock(monotonic, 0);
-        Command.LimitMemory limits = limits(Runtime.getRuntime().maxMemory());
-        this.machine = new LockMachine(
-                wallClockMicros(), new SecureRandom().nextLong(), limits.recordBytes(), limits.allBytes());
+        this.machine = new LockMachine(wallClockMicros(), new SecureRandom().nextLong(), plan.records(), plan.state());
         this.beat = executor.scheduleAtFixedRate(this::beat, BEAT_NANOS, BEAT_NANOS, TimeUnit.NANOSECONDS);
-    }
-
-    /**
-     * Returns how much of a heap the data of clients may use. The limits keep a server from running out of memory, and
-     * keep room for locks when there are many records.
-     */
-    public static Command.LimitMemory limits(long heapBytes) {
-        return new Command.LimitMemory(
-                Math.min(Limits.MAX_RECORD_BYTES, heapBytes / HEAPS_PER_RECORD_ROOM), heapBytes / HEAPS_PER_ROOM);
     }
 
     @Override

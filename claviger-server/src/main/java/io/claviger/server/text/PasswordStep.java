@@ -5,6 +5,7 @@ import static io.claviger.server.text.LineWriter.ascii;
 import io.claviger.server.access.Caller;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
+import io.claviger.server.security.Refusals;
 import io.claviger.server.security.RelayedClients;
 import io.netty.channel.Channel;
 import java.util.Optional;
@@ -59,7 +60,7 @@ final class PasswordStep implements LineHandler {
         if (request.action() != Action.AUTH) {
             Optional<Caller> caller = password.byCertificate(channel);
             if (caller.isPresent()) {
-                accept(caller.get()).line(request);
+                accept(caller.get()).ifPresent(next -> next.line(request));
             } else {
                 log.warn("No password from {}", RelayedClients.describe(connection.peer()));
                 refuse(REQUIRED);
@@ -96,11 +97,14 @@ final class PasswordStep implements LineHandler {
         password.byCertificate(channel).ifPresentOrElse(this::accept, () -> refuse(REQUIRED));
     }
 
-    private LineHandler accept(Caller caller) {
+    private Optional<LineHandler> accept(Caller caller) {
+        if (!connection.identified(caller)) {
+            refuse(ascii(Refusals.LINE));
+            return Optional.empty();
+        }
         LineHandler next = new SingleLockHandler(connection);
-        connection.identified(caller);
         connection.become(next);
-        return next;
+        return Optional.of(next);
     }
 
     private void tell(Judgement judgement) {
@@ -108,11 +112,11 @@ final class PasswordStep implements LineHandler {
             return;
         }
         switch (judgement.verdict()) {
-            case RIGHT -> {
-                connection.answer(OK);
-                accept(judgement.caller());
-                connection.resume();
-            }
+            case RIGHT ->
+                accept(judgement.caller()).ifPresent(next -> {
+                    connection.answer(OK);
+                    connection.resume();
+                });
             case WRONG -> {
                 log.warn("Wrong password from {}", RelayedClients.describe(connection.peer()));
                 refuse(WRONG);

@@ -87,12 +87,10 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
         return (InetSocketAddress) channel.remoteAddress();
     }
 
-    /** Records who the client is. */
-    void identified(Caller proved) {
+    /** Records who the client is. Returns false if its identity has too many connections. */
+    boolean identified(Caller proved) {
         caller = proved;
-        if (place != null) {
-            place.identified(proved);
-        }
+        return place == null || place.identified(proved);
     }
 
     Caller caller() {

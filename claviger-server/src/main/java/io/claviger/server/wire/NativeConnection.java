@@ -7,6 +7,7 @@ import io.claviger.server.security.Network;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.Refusals;
 import io.claviger.server.security.RelayedClients;
 import io.claviger.server.security.TlsEvents;
 import io.claviger.server.sequencer.MachineLoop;
@@ -316,8 +317,11 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
 
     private void accept(Caller identified, Runnable accepted) {
         caller = identified;
-        place.identified(identified);
-        accepted.run();
+        if (place.identified(identified)) {
+            accepted.run();
+        } else {
+            stream.finish(false, Refusals.OF_IDENTITY);
+        }
     }
 
     @Override

@@ -13,8 +13,8 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.access.Role;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.net.Front;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.HistoryEvent;
-import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import io.claviger.wire.Response.ListeningPort;
@@ -42,13 +42,6 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
 
     /** The approximate limit of all records in an answer, in bytes. */
     private static final int RECORDS_BYTES = 1024 * 1024;
-
-    private static final int HOLDERS_PART_OF_HEAP = 32;
-    private static final long MAX_HOLDERS_BYTES = Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4;
-
-    /** The limit of the holders of one name in an answer, in bytes: a part of the heap, and less than a frame. */
-    private static final long HOLDERS_BYTES =
-            Math.min(MAX_HOLDERS_BYTES, Runtime.getRuntime().maxMemory() / HOLDERS_PART_OF_HEAP);
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
@@ -205,7 +198,7 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
                 lock.name(),
                 lock.capacity(),
                 lock.available(),
-                shown(fitting(lock.holders(), Questions::length, HOLDERS_BYTES)),
+                shown(fitting(lock.holders(), Questions::length, MemoryPlan.OF_PROCESS.page())),
                 shown(lock.waiters()),
                 lock.waiting());
     }

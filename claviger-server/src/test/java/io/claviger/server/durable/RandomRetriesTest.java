@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 @Tag("random")
 class RandomRetriesTest {
     /** So small that a few writes fill the queue for the disk. */
-    private static final long HEAP = 256 * 1024;
+    private static final long WAITING_BYTES = 16 * 1024;
 
     private static final Bytes VALUE = Bytes.copyOf(new byte[2_000]);
 
@@ -76,7 +76,7 @@ class RandomRetriesTest {
             LoggedState state = new LoggedState(broken -> violations.add("halted: " + broken));
             log.start(state);
             sequencer = new ReplicatedSequencer(
-                    turns::add, () -> true, new VirtualTime(), log, state.halt(), machine, HEAP);
+                    turns::add, () -> true, new VirtualTime(), log, state.halt(), machine, WAITING_BYTES);
             state.leadBy(sequencer);
             submit(new Command.OpenSession(1, SessionKind.TIMED, 10_000_000_000L, new OwnerKey(0, 1), "client"));
         }

@@ -13,6 +13,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.log.FileLog;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.test.VirtualTime;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.EventExecutor;
@@ -138,7 +139,7 @@ class RecoveryTest {
         Path properties = Files.writeString(directory.resolve("claviger.properties"), "format=1\n");
         EventExecutor loop = new DefaultEventExecutor();
         try {
-            Recovery.start(loop, directory, Duration.ZERO, halts::add, EngineObserver.NONE)
+            Recovery.start(loop, directory, Duration.ZERO, halts::add, EngineObserver.NONE, MemoryPlan.OF_PROCESS)
                     .close();
         } finally {
             var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);

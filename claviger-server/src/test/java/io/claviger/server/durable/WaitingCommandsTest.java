@@ -31,7 +31,7 @@ class WaitingCommandsTest {
     private final ArrayDeque<Runnable> turns = new ArrayDeque<>();
     private final MemoryLog log = new MemoryLog();
     private final ReplicatedSequencer sequencer = new ReplicatedSequencer(
-            turns::add, () -> true, new VirtualTime(), log, failure -> {}, new LockMachine(1, 42), HEAP);
+            turns::add, () -> true, new VirtualTime(), log, failure -> {}, new LockMachine(1, 42), HEAP / 16);
 
     @BeforeEach
     void stall() {

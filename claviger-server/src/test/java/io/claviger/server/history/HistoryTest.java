@@ -9,6 +9,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import java.io.IOException;
@@ -132,7 +133,7 @@ class HistoryTest {
         int characters = all().stream()
                 .mapToInt(event -> event.lock().length() + event.client().length())
                 .sum();
-        assertThat(characters).isLessThanOrEqualTo(EventStore.MAX_CHARACTERS);
+        assertThat(characters).isLessThanOrEqualTo((int) (MemoryPlan.OF_PROCESS.history() / 4 / Character.BYTES));
         assertThat(history.newest("4999" + name, 0, 1)).hasSize(1);
     }
 

@@ -220,11 +220,13 @@ class RequestPermissionsE2eTest {
     }
 
     @Test
-    void A5_recordsAndIdempotencyKeysHaveLimits() {
-        allow("write", "record-bytes: 1KiB, sessions: 1");
+    void A5_recordsHaveALimit_andIdempotencyKeysAreNoSessions() {
+        allow("lock,write", "record-bytes: 1KiB, sessions: 1");
         assertThat(api.put(record, "x".repeat(2_000)).summary()).isEqualTo("429 limit_reached");
         String version = api.put(record, "1", KEY, "first").header("ETag");
-        assertThat(api.put(record, "2", KEY, "second").summary()).isEqualTo("429 limit_reached");
+        put(api, lock, "200 held");
+        assertThat(api.put(record, "2", KEY, "second").status()).isEqualTo(204);
+        put(api, lock, "429 limit_reached");
         assertThat(api.put(record, "1", KEY, "first").header("ETag")).isEqualTo(version);
         assertThat(api.put(record, "3").status()).isEqualTo(204);
     }

@@ -106,7 +106,7 @@ class PlacesTest {
 
     @Test
     void theConnectionsOfAnAddressTakeAtMostHalfOfTheMemoryForConnections() {
-        Places places = new Places(20_000, false, 4 * 400_000, 0);
+        Places places = new Places(20_000, false, 400_000, 0);
         InetSocketAddress greedy = new InetSocketAddress("10.0.0.1", 1);
         List<Place> taken = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
@@ -121,7 +121,7 @@ class PlacesTest {
 
     @Test
     void waitingCallsLeaveTheirAddressItsMemoryForNewConnections() {
-        Places places = new Places(20_000, false, 4 * 4_000_000, 0);
+        Places places = new Places(20_000, false, 6_000_000, 0);
         List<Place> taken = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             taken.add(places.enter(GREEDY, 10_000, () -> {}).orElseThrow());
@@ -132,7 +132,7 @@ class PlacesTest {
 
         taken.subList(0, 150).forEach(Place::beginWait);
         taken.forEach(Place::leave);
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < 300; i++) {
             assertThat(places.enter(GREEDY, 10_000, () -> {})).isPresent();
         }
         assertThat(places.enter(GREEDY, 10_000, () -> {})).isEmpty();
@@ -148,5 +148,26 @@ class PlacesTest {
         refusals.end();
         assertThat(refusals.begin()).isTrue();
         assertThat(refusals.begin()).isFalse();
+    }
+
+    @Test
+    void waitingCallsWithTlsLeaveMemoryForHolders() {
+        Places places = new Places(20_000, false, 4_000_000, 16 * 1024);
+        int waiting = 0;
+        while (enter(places, GREEDY).orElseThrow().beginWait()) {
+            waiting++;
+        }
+        assertThat(waiting).isEqualTo(3_500_000 / (25 * 1024));
+        assertThat(enterAll(places, GREEDY)).isGreaterThan(20);
+    }
+
+    @Test
+    void aConnectionOfAProxyMovesOnlyToAnAddressBelowItsShare() {
+        Places places = new Places(1_000, false);
+        Place proxied = enter(places, OTHER).orElseThrow();
+        assertThat(proxied.countFor(GREEDY)).isTrue();
+        assertThat(enterAll(places, GREEDY)).isEqualTo(499);
+        assertThat(proxied.countFor(GREEDY)).isTrue();
+        assertThat(enter(places, OTHER).orElseThrow().countFor(GREEDY)).isFalse();
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
-import io.claviger.engine.Limits;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
@@ -35,13 +34,6 @@ class VolatileSequencerTest {
     void stop() {
         sequencer.close();
         executor.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
-    }
-
-    @Test
-    void recordsTakeAQuarterOfTheMemoryAtMost() {
-        assertThat(VolatileSequencer.limits(128L << 20).recordBytes()).isEqualTo(32L << 20);
-        assertThat(VolatileSequencer.limits(8L << 30).recordBytes()).isEqualTo(Limits.MAX_RECORD_BYTES);
-        assertThat(VolatileSequencer.limits(Long.MAX_VALUE).recordBytes()).isEqualTo(Limits.MAX_RECORD_BYTES);
     }
 
     @Test

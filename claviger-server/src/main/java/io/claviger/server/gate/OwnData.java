@@ -1,0 +1,84 @@
+package io.claviger.server.gate;
+
+import io.claviger.engine.Amount;
+import io.claviger.engine.Holdings;
+import io.claviger.internal.DerivedNames;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Identity;
+import io.claviger.server.access.Permission;
+import io.claviger.server.access.Role;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Finds what belongs to an identity among the data that the engine keeps without an owner: records, and grants without a
+ * session. It goes by their names, in one version of the access file. Confined to the engine's thread.
+ */
+final class OwnData {
+    /** The grants are read again when one in this many may have changed, so a call takes constant time on average. */
+    private static final int PART_FOR_SCAN = 64;
+
+    private final Caller caller;
+    private final List<Identity> version;
+    private final WritableRecords writable;
+    private final NestedPrefixes nestedRecords;
+    private final NestedPrefixes nestedLocks;
+    private final Map<String, Long> grantBytes = new HashMap<>();
+    private long scannedBytes;
+    private int callsUntilScan;
+
+    OwnData(Caller caller) {
+        this.caller = caller;
+        this.version = caller.allIdentities();
+        Identity identity = caller.identity();
+        this.writable = WritableRecords.of(identity);
+        this.nestedRecords = NestedPrefixes.of(
+                identity, version, each -> WritableRecords.of(each).prefixes());
+        this.nestedLocks = NestedPrefixes.of(
+                identity,
+                version,
+                each -> each.permissions().stream()
+                        .filter(permission -> permission.isPrefix() && permission.gives(Role.LOCK))
+                        .map(Permission::stem)
+                        .toList());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Each version of the file is one object.
+    boolean isCurrent() {
+        return caller.isValid() && version == caller.allIdentities();
+    }
+
+    /** Returns the records that count against the write of a key. */
+    Amount records(String key, Holdings holdings) {
+        Amount own = writable.amount(holdings);
+        for (String prefix : nestedRecords.sorted()) {
+            if (!key.startsWith(prefix)) {
+                own = own.minus(holdings.recordsUnder(prefix));
+            }
+        }
+        return own;
+    }
+
+    /** Returns the approximate memory of the grants without a session that count against another one on a name. */
+    long bytesWithoutSession(String name, Holdings holdings) {
+        long all = holdings.bytesWithoutSession();
+        if (--callsUntilScan < 0 || Math.abs(all - scannedBytes) > all / PART_FOR_SCAN) {
+            grantBytes.clear();
+            holdings.forEachWithoutSession((each, bytes) -> {
+                if (caller.may(Role.LOCK, each)) {
+                    grantBytes.merge(nestedAround(each), bytes, Long::sum);
+                }
+            });
+            scannedBytes = all;
+            callsUntilScan = holdings.grantsWithoutSession() / PART_FOR_SCAN;
+        }
+        String nested = nestedAround(name);
+        return grantBytes.getOrDefault("", 0L) + (nested.isEmpty() ? 0 : grantBytes.getOrDefault(nested, 0L));
+    }
+
+    private String nestedAround(String lock) {
+        return nestedLocks.around(
+                DerivedNames.ofItemLock(lock).map(DerivedNames.Parts::name).orElse(lock));
+    }
+}

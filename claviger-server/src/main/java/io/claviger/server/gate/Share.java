@@ -1,0 +1,144 @@
+package io.claviger.server.gate;
+
+import io.claviger.engine.Amount;
+import io.claviger.engine.AuxiliarySessions;
+import io.claviger.engine.Command;
+import io.claviger.engine.Holdings;
+import io.claviger.engine.Limits;
+import io.claviger.internal.DerivedNames;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Reserve;
+import io.claviger.server.sequencer.CommandBytes;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one identity from using up those limits of the engine that have no share for each address (A6). {@link Quota}
+ * guards it.
+ */
+final class Share {
+    /** The records of jobs and pools need only this part of the reserve, so jobs still start when other writes are refused. */
+    private static final int PART_FOR_JOBS = 4;
+
+    /** The approximate memory of a session that keeps the reply to a write. */
+    private static final long WRITE_BYTES = 800;
+
+    /** With more free memory than this, the number of grants without a session would run out before their memory. */
+    private static final long MAX_FREE_BYTES = 512L * Limits.MAX_CLAIMS_PER_SESSION;
+
+    /** The growth by accepted commands that still wait for the disk. */
+    private Amount pending = Amount.NONE;
+
+    private @Nullable OwnData data;
+
+    /** Returns whether a command can be refused here. */
+    static boolean concerns(Command command) {
+        return command instanceof Command.Acquire acquire
+                ? acquire.minimumNanos() != 0
+                : command instanceof Command.PutRecord
+                        || command instanceof Command.OpenSession
+                        || command instanceof Command.HandOff;
+    }
+
+    /** Returns what a command adds at most. */
+    static Amount growth(Command command, Holdings holdings) {
+        if (command instanceof Command.PutRecord put) {
+            long before = holdings.recordBytes(put.key());
+            return new Amount(before == 0 ? 1 : 0, Math.max(0, Holdings.recordBytes(put) - before));
+        }
+        return concerns(command) ? new Amount(0, CommandBytes.of(command)) : Amount.NONE;
+    }
+
+    void begin(Amount growth) {
+        pending = pending.plus(growth);
+    }
+
+    void end(Amount growth) {
+        pending = pending.minus(growth);
+    }
+
+    /** Returns the refusal of a command as a sentence; null if the command leaves enough to the others. */
+    @Nullable
+    String denial(Caller caller, Command command, Amount growth, Holdings holdings) {
+        if (growth.bytes() == 0) {
+            return null;
+        }
+        Amount more = pending.plus(growth);
+        if (command instanceof Command.OpenSession open) {
+            return ofSession(caller, open, more.bytes(), holdings);
+        }
+        long inSessions = holdings.bytes(holdings.addressOf(command.origin().session()));
+        if (command instanceof Command.PutRecord put) {
+            return ofWrite(caller, put.key(), growth, inSessions, holdings);
+        }
+        // The grants of a session can all outlast it at once. A hand-off moves only one.
+        boolean fits = command instanceof Command.HandOff handOff
+                ? mayOutlastSession(caller, holdings.nameOf(handOff.key()), more.bytes(), holdings)
+                : mayOutlastSession(caller, ((Command.Acquire) command).name(), inSessions + more.bytes(), holdings);
+        return fits
+                ? null
+                : sentence(
+                        caller,
+                        "memory for hand-offs and minimum hold times",
+                        "Wait until some end, or raise the heap with -Xmx");
+    }
+
+    private @Nullable String ofWrite(Caller caller, String key, Amount growth, long inSessions, Holdings holdings) {
+        Amount room = holdings.freeRecords();
+        if (growth.count() > room.count() || growth.bytes() > Math.min(room.bytes(), holdings.freeBytes())) {
+            // The server is full for all identities, and says so itself.
+            return null;
+        }
+        int part = DerivedNames.ownerOfRecord(key).isPresent() ? PART_FOR_JOBS : 1;
+        Amount more = pending.plus(growth);
+        Amount free = room.minus(more);
+        long freeBytes = holdings.freeBytes() - holdings.bytesWithoutSession() - more.bytes();
+        Predicate<Amount> fits = own -> Reserve.isLeft(own.count() / part, free.count())
+                && Reserve.isLeft(own.bytes() / part, free.bytes())
+                && Reserve.isLeft((own.bytes() + inSessions) / part, freeBytes);
+        return fits.test(holdings.records().plus(more))
+                        || fits.test(data(caller).records(key, holdings).plus(more))
+                ? null
+                : sentence(caller, "memory for records", "Delete some, or raise the heap with -Xmx");
+    }
+
+    private static @Nullable String ofSession(Caller caller, Command.OpenSession open, long more, Holdings holdings) {
+        long writes = holdings.writes(open.address());
+        long sessions = holdings.sessions(open.address());
+        if (!AuxiliarySessions.isOfWrite(open.session(), open.secret(), open.ttlNanos())) {
+            return Reserve.isLeft(sessions, holdings.freeSessions())
+                    ? null
+                    : sentence(caller, "sessions", "Close a client");
+        }
+        // Writes also leave a reserve in the identity's own share, for its locks.
+        long freeBytes = (holdings.freeBytes() - holdings.bytes(open.address())) / 2 - more;
+        return Reserve.isLeft(writes * WRITE_BYTES, freeBytes)
+                        && Reserve.isLeft(sessions + writes, holdings.freeSessions())
+                ? null
+                : sentence(
+                        caller,
+                        "memory for writes with an Idempotency-Key, which it keeps for 60 s",
+                        "Write less often, or raise the heap with -Xmx");
+    }
+
+    /**
+     * The engine counts all grants without a session as one address, which may use as much as is free. An identity gets half of
+     * that, so that there is room even if it also fills its share with other locks.
+     */
+    private boolean mayOutlastSession(Caller caller, @Nullable String name, long more, Holdings holdings) {
+        long all = holdings.bytesWithoutSession();
+        long room = (Math.min(holdings.freeBytes(), MAX_FREE_BYTES) - all - 3 * more) / 2;
+        return name == null || all <= room || data(caller).bytesWithoutSession(name, holdings) <= room;
+    }
+
+    private OwnData data(Caller caller) {
+        if (data == null || !data.isCurrent()) {
+            data = new OwnData(caller);
+        }
+        return data;
+    }
+
+    private static String sentence(Caller caller, String resource, String remedy) {
+        return caller.name() + " has used up its share of the server's " + resource + ". " + remedy;
+    }
+}

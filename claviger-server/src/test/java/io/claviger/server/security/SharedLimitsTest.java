@@ -1,0 +1,118 @@
+package io.claviger.server.security;
+
+import static io.claviger.server.AccessServer.identity;
+import static io.claviger.server.AccessServer.password;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.access.AccessFile;
+import io.claviger.server.access.Caller;
+import io.claviger.server.security.PasswordCheck.Judgement;
+import io.claviger.server.security.PasswordCheck.Verdict;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that one identity leaves the limits of the listeners usable for another one at the same address. */
+class SharedLimitsTest {
+    private static final SocketAddress PROXY = new InetSocketAddress("192.0.2.1", 1);
+
+    private final AccessFile access;
+
+    SharedLimitsTest(@TempDir Path folder) throws Exception {
+        access = AccessFile.open(
+                Files.writeString(folder.resolve("access.yaml"), identity("billing") + identity("hr")), false);
+    }
+
+    private Caller caller(String name) {
+        return Caller.of(access, rules -> rules.byName(name)).orElseThrow();
+    }
+
+    private static Judgement judge(PasswordCheck check, String attempt) {
+        return check.judge(PROXY, attempt.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"chosen", "password-of-billing"})
+    void A7_wrongPasswordsDelayOnlyTheSharedOne_evenIfTheFileHasItsHash(String shared) {
+        PasswordCheck check = new PasswordCheck(Password.of(shared), access, () -> 0);
+        for (int i = 0; i < 6; i++) {
+            judge(check, "mistyped");
+        }
+        for (int i = 0; i < 2 * Throttle.MAX_AT_ONCE; i++) {
+            assertThat(judge(check, password("hr")))
+                    .extracting(Judgement::verdict, Judgement::delayNanos)
+                    .containsExactly(Verdict.RIGHT, 0L);
+        }
+        assertThat(judge(check, shared))
+                .extracting(Judgement::verdict, Judgement::delayNanos)
+                .containsExactly(Verdict.RIGHT, Throttle.MAX_DELAY.toNanos());
+        for (int i = 0; i < Throttle.MAX_AT_ONCE; i++) {
+            judge(check, "mistyped");
+        }
+        assertThat(judge(check, shared).verdict()).isEqualTo(Verdict.TOO_MANY);
+        assertThat(judge(check, password("hr")).verdict()).isEqualTo(Verdict.RIGHT);
+
+        Places.Place place = new Places(10, true).enter(PROXY, () -> {}).orElseThrow();
+        place.identified(caller("hr"));
+        assertThat(check.recognize(place, shared.getBytes(StandardCharsets.UTF_8)))
+                .isEmpty();
+    }
+
+    private List<Places.Place> fill(Places places, String identity, int hosts, boolean waits) {
+        List<Places.Place> taken = new ArrayList<>();
+        for (int i = 0; i < 1_100; i++) {
+            places.enter(new InetSocketAddress("192.0.2." + (1 + i % hosts), i), () -> {})
+                    .ifPresent(place -> {
+                        if (place.identified(caller(identity)) && (!waits || place.beginWait())) {
+                            taken.add(place);
+                        } else {
+                            place.leave();
+                        }
+                    });
+        }
+        return taken;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1000, 99, 1, false",
+        "1000, 99, 50, false",
+        "1000, 99, 1, true",
+        "9999, 3, 1, false",
+        "9999, 3, 50, false",
+        "9999, 3, 1, true"
+    })
+    void A6_connectionsAndWaitingCallsLeaveAReserve(int all, long megabytes, int hosts, boolean waits) {
+        Places places = new Places(all, false, megabytes << 20, 0);
+        List<Places.Place> billing = fill(places, "billing", hosts, waits);
+        List<Places.Place> hr = fill(places, "hr", 1, waits);
+        assertThat(billing).hasSizeBetween(250, 1_000);
+        assertThat(hr).hasSizeGreaterThan(20);
+        Stream.concat(billing.stream(), hr.stream()).forEach(Places.Place::leave);
+        assertThat(fill(places, "hr", hosts, waits)).hasSameSizeAs(billing);
+    }
+
+    @Test
+    void A6_aFullBacklogClosesAConnectionOfTheIdentityThatHasTheMost() {
+        Places places = new Places(100, false);
+        Backlog backlog = new Backlog(1_000, places::identityAt);
+        List<String> closed = new ArrayList<>();
+        for (int port = 0; port < 9; port++) {
+            String name = port == 0 ? "hr" : "billing";
+            SocketAddress client = new InetSocketAddress("192.0.2.1", port);
+            places.enter(client, () -> {}).orElseThrow().identified(caller(name));
+            backlog.of(client, () -> closed.add(name)).set(port == 0 ? 300 : 100);
+        }
+        assertThat(closed).containsExactly("billing");
+    }
+}
