@@ -12,7 +12,7 @@ import io.claviger.client.StateComparison.Verdict;
 import io.claviger.internal.ShellWords;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
-import io.claviger.server.cluster.JournalDamage;
+import io.claviger.server.cluster.raft.JournalDamage;
 import io.claviger.wire.Version;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,13 +29,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
-import org.junit.jupiter.api.util.SetSystemProperty;
 
 /** Compares the states of three nodes, and follows the repairs of {@code docs/recovery.md}. */
 @Tag("full")
 @Isolated("It reads the log messages of all nodes in this process, and sets a system property")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@SetSystemProperty(key = "claviger.cluster.election-millis", value = "10000") // Only the test changes the leader.
 class ClusterCheckE2eTest {
     private static final String SNAPSHOT_BYTES = "claviger.cluster.snapshot-bytes";
     private static final String ALARM = "The states of the nodes differ";
@@ -48,7 +46,7 @@ class ClusterCheckE2eTest {
 
     @BeforeEach
     void create() throws Exception {
-        cluster = new TestCluster(folder);
+        cluster = new TestCluster(folder, TestCluster.PATIENT);
     }
 
     @AfterEach

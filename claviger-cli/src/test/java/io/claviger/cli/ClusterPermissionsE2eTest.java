@@ -34,12 +34,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.util.SetSystemProperty;
 
 /** Three nodes with different access files: each lets {@code billing} lock the node's own name. */
 @Tag("full")
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@SetSystemProperty(key = "claviger.cluster.election-millis", value = "10000") // Only the test changes the leader.
 class ClusterPermissionsE2eTest {
     private static final List<String> NODES = List.of("a", "b", "c");
 
@@ -138,7 +136,7 @@ class ClusterPermissionsE2eTest {
                         .textPort(0)
                         .grpcPort(ServerConfig.OFF)
                         .dataDirectory(folder.resolve(directory))
-                        .cluster(new ClusterConfig(node, members, Optional.empty()))
+                        .cluster(new ClusterConfig(node, members, Optional.empty(), TestCluster.PATIENT))
                         .security(Security.builder().accessFile(file(node)).build())
                         .build()));
         ports.put(

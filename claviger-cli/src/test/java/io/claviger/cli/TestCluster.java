@@ -15,6 +15,7 @@ import io.claviger.server.ServerStartException;
 import io.claviger.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,7 +30,11 @@ import org.slf4j.LoggerFactory;
 final class TestCluster implements AutoCloseable {
     static final String[] ALL = {"a", "b", "c"};
 
+    /** An election timeout with which only the test changes the leader. */
+    static final Duration PATIENT = Duration.ofSeconds(10);
+
     private final Path folder;
+    private final Duration electionTimeout;
     private final Map<String, ClavigerServer> running = new TreeMap<>();
     private final Map<String, ServerAddress> members = new TreeMap<>();
     private final Map<String, Integer> ports = new TreeMap<>();
@@ -43,7 +48,12 @@ final class TestCluster implements AutoCloseable {
     };
 
     TestCluster(Path folder) throws IOException {
+        this(folder, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+    }
+
+    TestCluster(Path folder, Duration electionTimeout) throws IOException {
         this.folder = folder;
+        this.electionTimeout = electionTimeout;
         move(ALL);
         collector.start();
         logger.addAppender(collector);
@@ -71,7 +81,7 @@ final class TestCluster implements AutoCloseable {
                     .textPort(Objects.requireNonNull(ports.get(name)))
                     .grpcPort(ServerConfig.OFF)
                     .dataDirectory(directory(name))
-                    .cluster(new ClusterConfig(name, members, Optional.empty()))
+                    .cluster(new ClusterConfig(name, members, Optional.empty(), electionTimeout))
                     .build();
             running.put(name, ClavigerServer.start(config));
         }

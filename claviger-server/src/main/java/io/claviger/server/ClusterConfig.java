@@ -4,6 +4,7 @@ import io.claviger.ServerAddress;
 import io.claviger.internal.ServerLists;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -17,8 +18,11 @@ import java.util.Optional;
  * @param node the name of this node
  * @param members the addresses at which the nodes reach each other, by the names of the nodes
  * @param tls the certificates for connections between nodes; empty = without TLS, which is possible on one machine only
+ * @param electionTimeout how long the leader may be silent before the others elect a new one: 1 s to 1 min, and the same
+ *     on all nodes
  */
-public record ClusterConfig(String node, Map<String, ServerAddress> members, Optional<NodeTls> tls) {
+public record ClusterConfig(
+        String node, Map<String, ServerAddress> members, Optional<NodeTls> tls, Duration electionTimeout) {
     /**
      * The certificates for connections between nodes.
      *
@@ -38,12 +42,18 @@ public record ClusterConfig(String node, Map<String, ServerAddress> members, Opt
     /** The largest cluster. */
     public static final int MOST_NODES = 7;
 
+    /** The default election timeout: 1.5 s. */
+    public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofMillis(1_500);
+
+    private static final Duration LEAST_ELECTION_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration MOST_ELECTION_TIMEOUT = Duration.ofMinutes(1);
     private static final String NAME = "[A-Za-z0-9_]{1,32}";
 
     /**
      * Checks the settings.
      *
-     * @throws IllegalArgumentException if this node is not a member, or the members cannot form a cluster
+     * @throws IllegalArgumentException if this node is not a member, the members cannot form a cluster, or the timeout
+     *     is out of range
      */
     public ClusterConfig {
         members = Collections.unmodifiableMap(new LinkedHashMap<>(members));
@@ -64,6 +74,24 @@ public record ClusterConfig(String node, Map<String, ServerAddress> members, Opt
         if (new HashSet<>(members.values()).size() < members.size()) {
             throw new IllegalArgumentException("two nodes have the same address");
         }
+        if (electionTimeout.compareTo(LEAST_ELECTION_TIMEOUT) < 0
+                || electionTimeout.compareTo(MOST_ELECTION_TIMEOUT) > 0) {
+            throw new IllegalArgumentException("the election timeout must be between 1s and 1m");
+        }
+    }
+
+    /** Creates the settings with the default election timeout. */
+    public ClusterConfig(String node, Map<String, ServerAddress> members, Optional<NodeTls> tls) {
+        this(node, members, tls, DEFAULT_ELECTION_TIMEOUT);
+    }
+
+    /**
+     * Returns these settings with another election timeout.
+     *
+     * @throws IllegalArgumentException unless it is between 1 s and 1 min
+     */
+    public ClusterConfig withElectionTimeout(Duration timeout) {
+        return new ClusterConfig(node, members, tls, timeout);
     }
 
     /**

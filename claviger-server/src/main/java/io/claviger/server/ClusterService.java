@@ -3,7 +3,7 @@ package io.claviger.server;
 import io.claviger.ServerAddress;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
-import io.claviger.server.cluster.Relay;
+import io.claviger.server.cluster.relay.Relay;
 import io.claviger.server.history.History;
 import io.claviger.server.history.SharedHistory;
 import io.claviger.server.net.Front;

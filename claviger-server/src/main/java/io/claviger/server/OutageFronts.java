@@ -1,6 +1,6 @@
 package io.claviger.server;
 
-import io.claviger.server.cluster.Relay;
+import io.claviger.server.cluster.relay.Relay;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;

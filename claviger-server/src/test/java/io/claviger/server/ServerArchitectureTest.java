@@ -60,10 +60,10 @@ class ServerArchitectureTest {
     }
 
     @Test
-    void onlyTheClusterUsesJRaft() {
+    void onlyOnePackageUsesJRaft() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage(ROOT + ".cluster")
+                .resideOutsideOfPackage(ROOT + ".cluster.raft")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("com.alipay..")

@@ -4,7 +4,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.server.cluster.NodeBackup;
+import io.claviger.server.cluster.raft.NodeBackup;
 import io.claviger.server.durable.Backup;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ClusterConfig.NodeTls;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /** The options of {@code claviger serve} that make a server a node of a cluster. */
@@ -25,6 +26,13 @@ final class ClusterOptions {
     @Option(name = "--node-ca", label = "FILE", description = "the CA of the nodes' certificates (PEM)")
     private Optional<Path> authority = Optional.empty();
 
+    @Option(
+            name = "--election-timeout",
+            label = "1500ms",
+            defaultValue = "1500ms",
+            description = "replace a leader that is silent for so long")
+    private Duration electionTimeout = ClusterConfig.DEFAULT_ELECTION_TIMEOUT;
+
     /**
      * Returns the settings of the node; empty if the server belongs to no cluster.
      *
@@ -41,10 +49,16 @@ final class ClusterOptions {
             throw new BadOptionException("--node", "needs --cluster as well");
         }
         Optional<NodeTls> tls = authority.map(file -> security.ofNode(file));
+        ClusterConfig config;
         try {
-            return Optional.of(new ClusterConfig(node.get(), ClusterConfig.parseMembers(members.get()), tls));
+            config = new ClusterConfig(node.get(), ClusterConfig.parseMembers(members.get()), tls);
         } catch (IllegalArgumentException e) {
             throw new BadOptionException("--cluster", "is invalid: " + e.getMessage());
+        }
+        try {
+            return Optional.of(config.withElectionTimeout(electionTimeout));
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--election-timeout", "is invalid: " + e.getMessage());
         }
     }
 }

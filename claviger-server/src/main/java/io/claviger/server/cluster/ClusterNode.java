@@ -4,6 +4,10 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ClusterControl.Vitals;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.raft.RaftLog;
+import io.claviger.server.cluster.raft.StateChecks;
+import io.claviger.server.cluster.relay.Tunnels;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
@@ -51,7 +55,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
 
     /** A node that has not heard from the leader for this long closes the connections to it. */
-    private final long silenceMillis = ElectionTimeout.steadyMillis() + WATCH_MILLIS;
+    private final long silenceMillis;
 
     private final Roles roles;
     private final Duration keptLease;
@@ -90,6 +94,11 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
         /** Returns the address of a front while this server leads. Any thread may call this, and it must not block. */
         Optional<InetSocketAddress> front(String name);
+
+        /** Returns why this follower cannot pass its clients on, as words that follow its name. Must not block. */
+        default Optional<String> problem() {
+            return Optional.empty();
+        }
     }
 
     /**
@@ -115,6 +124,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             Consumer<Throwable> halt)
             throws IOException {
         this.roles = roles;
+        this.silenceMillis = config.electionTimeout().toMillis() + WATCH_MILLIS;
         this.halt = halt;
         this.keptLease = keptLease;
         this.machineLoop = machineLoop;

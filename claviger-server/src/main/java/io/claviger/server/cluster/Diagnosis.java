@@ -3,6 +3,8 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.NextStep.Other;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.raft.RaftLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.claviger.server.cluster;
 
+import io.claviger.server.cluster.port.Member;
 import java.util.List;
 import java.util.Optional;
 

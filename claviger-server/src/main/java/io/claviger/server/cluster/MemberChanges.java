@@ -2,6 +2,10 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.raft.MemberChange;
+import io.claviger.server.cluster.raft.MemberChanger;
+import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;

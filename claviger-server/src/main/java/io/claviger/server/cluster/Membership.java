@@ -2,14 +2,16 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.raft.RaftLog;
+import io.claviger.server.cluster.raft.SnapshotStep;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.log.ClusterDirectory;
-import io.claviger.server.log.ExplainedException;
 import io.claviger.server.security.RareMessage;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,9 +61,6 @@ final class Membership {
     private final RaftLog entries;
     private final MemberChanges changes;
 
-    /** Completes when this object can answer. Other nodes may ask as soon as the log is open. */
-    private final CompletableFuture<Void> ready = new CompletableFuture<>();
-
     private final UUID newGroup = UUID.randomUUID();
     private final RareMessage obstacle = new RareMessage();
     private int waited;
@@ -94,18 +93,16 @@ final class Membership {
         this.ports = ports;
         this.otherAnswers = otherAnswers;
         this.state = state;
-        this.entries = new RaftLog(
-                directory.log(),
-                journals,
-                SnapshotStep.Listener.NONE,
-                new Member(directory.peer(), config.address()),
-                tls(config),
-                this::answer,
-                state,
-                elections);
-        this.changes = new MemberChanges(config, this);
-        ready.complete(null);
+        NodePort port = NodePort.of(config, directory.peer());
         try {
+            this.entries = new RaftLog(directory.log(), journals, SnapshotStep.Listener.NONE, port, state, elections);
+        } catch (IOException | RuntimeException unusable) {
+            port.close();
+            throw unusable;
+        }
+        this.changes = new MemberChanges(config, this);
+        try {
+            entries.listen(this::answer);
             if (directory.group().isPresent()) {
                 entries.resume(directory.group().get());
                 followMoves(directory.group().get());
@@ -144,18 +141,6 @@ final class Membership {
         return changes;
     }
 
-    private static @Nullable NodeTls tls(ClusterConfig config) throws IOException {
-        if (config.tls().isPresent()) {
-            return NodeTls.of(config.tls().get());
-        }
-        String host = config.address().host();
-        if (!InetAddress.getByName(host).isLoopbackAddress()) {
-            throw new ExplainedException("node " + config.node() + " is at " + host
-                    + ", and nodes on several machines need certificates: --node-ca, --tls-cert and --tls-key");
-        }
-        return null;
-    }
-
     // ------------------------------------------------------------------------------------------ questions
 
     Card card() {
@@ -182,7 +167,7 @@ final class Membership {
     }
 
     private String answer(String question) {
-        ready.join();
+
         if (question.equals(CARD)) {
             return card().encode();
         }

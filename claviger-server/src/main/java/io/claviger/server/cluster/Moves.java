@@ -2,6 +2,8 @@ package io.claviger.server.cluster;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.raft.MemberNetwork;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.security.RareMessage;
 import java.io.IOException;
@@ -43,21 +45,6 @@ final class Moves {
     private static final String TWIN = "twin ";
     private static final Logger log = LoggerFactory.getLogger(Moves.class);
 
-    /** The members, and the connections to them. */
-    interface Network {
-        /** Returns the members with the addresses in the log. */
-        List<Member> joinedMembers();
-
-        /** Returns the members with the addresses to which their messages are sent. */
-        List<Member> members();
-
-        /** Sends the messages for a member to its address from now on. */
-        void redirect(Member moved);
-
-        /** Asks the node at an address. <b>Blocks.</b> */
-        String ask(ServerAddress node, String question, int seconds) throws IOException;
-    }
-
     /** A running node. The process tells two copies of a directory from two names of one address. */
     private record Identity(String group, String peer, String process) {
         static Optional<Identity> decode(String text) {
@@ -76,7 +63,7 @@ final class Moves {
 
     private final ClusterConfig config;
     private final Identity self;
-    private final Network network;
+    private final MemberNetwork network;
     private final Consumer<Throwable> halt;
     private final RareMessage obstacle = new RareMessage();
 
@@ -89,7 +76,7 @@ final class Moves {
      *
      * @param halt ends the process. Called when another process runs with a copy of this node's directory
      */
-    Moves(ClusterConfig config, UUID group, String peer, Network network, Consumer<Throwable> halt) {
+    Moves(ClusterConfig config, UUID group, String peer, MemberNetwork network, Consumer<Throwable> halt) {
         this.config = config;
         this.self = new Identity(group.toString(), peer, UUID.randomUUID().toString());
         this.network = network;

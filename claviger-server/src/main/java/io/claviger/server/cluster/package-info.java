@@ -1,8 +1,8 @@
 /**
  * A server as a node of a cluster. Three to seven nodes keep the same log, and the leader answers all clients.
  *
- * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. The nodes agree on the log by SOFAJRaft,
- * which no other package uses. {@link io.claviger.server.cluster.RaftLog} connects it to the journal and the port.
+ * <p>Start reading at {@link io.claviger.server.cluster.ClusterNode}. This package founds a cluster and changes
+ * its members. It uses the packages below it, and none of them uses it.
  *
  * <p>Internal; may change in any release.
  */

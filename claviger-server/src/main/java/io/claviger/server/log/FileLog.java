@@ -1,6 +1,5 @@
 package io.claviger.server.log;
 
-import com.alipay.sofa.jraft.core.State;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;

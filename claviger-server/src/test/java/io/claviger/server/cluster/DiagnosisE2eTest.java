@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.raft.RaftLog;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.log.FaultyDisk;

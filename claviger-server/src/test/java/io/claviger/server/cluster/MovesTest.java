@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.raft.MemberNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,7 +24,7 @@ class MovesTest {
     private final Map<ServerAddress, Node> running = new HashMap<>();
     private int questions;
 
-    private final class Node implements Moves.Network {
+    private final class Node implements MemberNetwork {
         final Map<String, Member> moved = new HashMap<>();
         final List<Throwable> halts = new ArrayList<>();
         final ClusterConfig config;

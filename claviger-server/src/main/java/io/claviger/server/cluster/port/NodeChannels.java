@@ -1,0 +1,213 @@
+package io.claviger.server.cluster.port;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.log.ExplainedException;
+import io.claviger.server.net.Transport;
+import io.claviger.server.security.RareMessage;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import io.netty.handler.codec.LengthFieldPrepender;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connections between this node and others, on one event loop. A frame consists of its length in 4 bytes, a letter for
+ * its kind, and its content.
+ */
+// Netty's futures need no check: a failed write closes the channel, and messages may get lost.
+@SuppressWarnings("FutureReturnValueIgnored")
+final class NodeChannels {
+    static final char QUESTION = 'q';
+    static final char ANSWER = 'a';
+
+    /** The first frame of a member. Nodes of format 1 greet with 'h', so the two never exchange messages. */
+    static final char HELLO = 'H';
+
+    /** A call of a member, or its answer. The content begins with the number of the call in 8 bytes. */
+    static final char MESSAGE = 'm';
+
+    /** After this frame, a connection carries plain bytes. */
+    static final char STREAM = 's';
+
+    /** The longest frame: enough for the events that two nodes exchange, and for the longest entry. */
+    private static final int MAX_BYTES = 4 << 20;
+
+    private static final int LENGTH_BYTES = 4;
+    private static final int CONNECT_MILLIS = 1_000;
+    private static final int CLOSE_MILLIS = 1_000;
+
+    /** With more unsent bytes, calls fail. Netty's default is less than the longest entry. */
+    private static final WriteBufferWaterMark BUFFERED = new WriteBufferWaterMark(MAX_BYTES / 2, MAX_BYTES);
+
+    private static final Logger log = LoggerFactory.getLogger(NodeChannels.class);
+
+    final EventLoopGroup loop = Transport.newLoops(1, "claviger-raft");
+
+    /** Runs the tasks that may block. */
+    final ExecutorService helpers = Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-node", true));
+
+    /** Does the calculations of TLS, so that they do not delay messages. */
+    private final ExecutorService handshakes =
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("claviger-node-tls", true));
+
+    private final @Nullable NodeTls tls;
+    private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+    private final RareMessage refusal = new RareMessage();
+
+    /**
+     * Starts the event loop.
+     *
+     * @param tls the certificates; null = without TLS
+     */
+    NodeChannels(@Nullable NodeTls tls) {
+        this.tls = tls;
+    }
+
+    /**
+     * Accepts connections. <b>Blocks</b> until the port is bound.
+     *
+     * @param handlers returns the handler of a new connection, on the event loop
+     * @throws IOException if the port is in use
+     */
+    void listen(ServerAddress address, Function<Channel, ChannelHandler> handlers) throws IOException {
+        ChannelFuture bound = Transport.bootstrap(loop)
+                .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        SslHandler security = tls == null ? null : tls.accept().newHandler(channel.alloc(), handshakes);
+                        prepare(channel, security, handlers.apply(channel));
+                    }
+                })
+                .bind(resolve(address))
+                .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new ExplainedException(
+                    "this node cannot listen for other nodes on " + address + ": " + reason(bound.cause()),
+                    bound.cause());
+        }
+        channels.add(bound.channel());
+    }
+
+    private static InetSocketAddress resolve(ServerAddress address) throws UnknownHostException {
+        try {
+            return new InetSocketAddress(InetAddress.getByName(address.host()), address.port());
+        } catch (UnknownHostException unknown) {
+            throw new UnknownHostException("the host '" + address.host() + "' is unknown");
+        }
+    }
+
+    private void prepare(Channel channel, @Nullable SslHandler security, ChannelHandler handler) {
+        channels.add(channel);
+        if (security != null) {
+            channel.pipeline().addLast(security);
+        }
+        channel.pipeline()
+                .addLast(new LengthFieldBasedFrameDecoder(MAX_BYTES, 0, LENGTH_BYTES, 0, LENGTH_BYTES))
+                .addLast(new LengthFieldPrepender(LENGTH_BYTES))
+                .addLast(handler);
+    }
+
+    /** Connects to a node. Looks its name up on a thread of its own, because that can take seconds. */
+    CompletableFuture<Channel> connect(ServerAddress address, ChannelHandler handler) {
+        CompletableFuture<Channel> connected = new CompletableFuture<>();
+        Bootstrap bootstrap = Transport.connector(loop)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, BUFFERED)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        SslHandler security = tls == null
+                                ? null
+                                : tls.connect().newHandler(channel.alloc(), address.host(), address.port(), handshakes);
+                        prepare(channel, security, handler);
+                    }
+                });
+        helpers.execute(() -> {
+            try {
+                bootstrap.connect(resolve(address)).addListener((ChannelFutureListener) opened -> {
+                    if (opened.isSuccess()) {
+                        connected.complete(opened.channel());
+                    } else {
+                        connected.completeExceptionally(opened.cause());
+                    }
+                });
+            } catch (UnknownHostException unknown) {
+                connected.completeExceptionally(unknown);
+            }
+        });
+        return connected;
+    }
+
+    /** Lets another handler take the plain bytes of a connection. */
+    static void unframe(Channel channel, ChannelHandler former, ChannelHandler next) {
+        channel.config().setAutoRead(false).setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        channel.pipeline().addLast(next).remove(former).remove(LengthFieldPrepender.class);
+        // Last, because it passes on the bytes that it has read ahead.
+        channel.pipeline().remove(LengthFieldBasedFrameDecoder.class);
+    }
+
+    static void write(Channel channel, char kind, byte[] content) {
+        channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {(byte) kind}, content));
+    }
+
+    static void write(Channel channel, long number, byte[] content) {
+        ByteBuf frame = channel.alloc().ioBuffer(1 + Long.BYTES + content.length);
+        channel.writeAndFlush(frame.writeByte(MESSAGE).writeLong(number).writeBytes(content));
+    }
+
+    /** Returns the first reason of a failure, without those that only pass it on. */
+    static String reason(Throwable failure) {
+        Throwable cause = failure.getCause();
+        if (cause != null && !(failure instanceof SSLException)) {
+            return reason(cause);
+        }
+        // Netty's messages begin with the name of the system call.
+        return String.valueOf(failure.getMessage()).replaceFirst("^\\w+\\(.*\\) failed( with error\\(-\\d+\\))?: ", "");
+    }
+
+    /** Closes a connection that has failed. */
+    void ended(Channel channel, Throwable lost) {
+        if (lost.getCause() instanceof SSLException && refusal.isDue()) {
+            log.warn("No connection with the node at {}: {}", channel.remoteAddress(), reason(lost));
+        } else {
+            log.debug("Lost the connection with {}", channel.remoteAddress(), lost);
+        }
+        channel.close();
+    }
+
+    /** Closes the port and all connections. <b>Blocks</b> for a second at most. */
+    void close() {
+        channels.close().awaitUninterruptibly(CLOSE_MILLIS);
+        helpers.shutdown();
+        handshakes.shutdown();
+        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,163 @@
+package io.claviger.server.cluster.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.alipay.sofa.jraft.entity.LogId;
+import io.claviger.internal.FormFields;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.raft.DigestTally.Answer;
+import io.claviger.server.durable.StateCopy;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Collects the digests of all members for the leader, and answers its questions. Nothing is written to the log, so nodes of
+ * any version can be members. Thread-safe.
+ *
+ * <p>Each question names its member. So a node of another cluster, or one with a new data directory at the same address, is
+ * never compared.
+ */
+final class DigestExchange {
+    /** The beginning of each question. */
+    static final String QUESTION = "digest ";
+
+    private static final int FORMAT = 1;
+    private static final int PREPARE_SECONDS = 5;
+    private static final int DIGEST_SECONDS = 120;
+    private static final String STEP = "step";
+    private static final String PEER = "peer";
+    private static final String INDEX = "index";
+    private static final String TERM = "term";
+    private static final String VERSION = "version";
+    private static final String DIGEST = "digest";
+    private static final String PREPARE = "prepare";
+    private static final String REFUSAL = "refusal";
+    private static final Executor THREADS =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-digest", true));
+
+    private final String self;
+    private final RaftLog entries;
+
+    /** The earliest entry for which a member can compute a digest, or the reason why it cannot. */
+    private record Prepared(Member member, LogId earliest, String refusal) {}
+
+    /** Creates the exchange of the member with the id {@code self}. */
+    DigestExchange(String self, RaftLog entries) {
+        this.self = self;
+        this.entries = entries;
+    }
+
+    /** Returns the digests of all members after a recent entry. <b>Blocks</b>, for about two minutes at most. */
+    DigestTally collect() {
+        List<Member> members = entries.members().stream()
+                .sorted(Comparator.comparing(Member::node))
+                .toList();
+        List<Prepared> prepared = atOnce(members, this::prepare);
+        LogId last = Stream.concat(
+                        Stream.of(entries.lastConfirmed()), prepared.stream().map(Prepared::earliest))
+                .max(Comparator.comparingLong(LogId::getIndex))
+                .orElseThrow();
+        return new DigestTally(last.getIndex(), atOnce(prepared, node -> digest(node, last)));
+    }
+
+    private static <T, R> List<R> atOnce(List<T> nodes, Function<T, R> step) {
+        List<CompletableFuture<R>> begun = nodes.stream()
+                .map(node -> CompletableFuture.supplyAsync(() -> step.apply(node), THREADS))
+                .toList();
+        return begun.stream().map(CompletableFuture::join).toList();
+    }
+
+    private Prepared prepare(Member member) {
+        try {
+            FormFields answer = ask(member, fields().add(STEP, PREPARE), PREPARE_SECONDS);
+            return new Prepared(member, entryOf(answer), "");
+        } catch (IOException | IllegalArgumentException unable) {
+            return new Prepared(member, new LogId(0, 0), reason(unable));
+        }
+    }
+
+    private Answer digest(Prepared node, LogId last) {
+        if (!node.refusal.isEmpty()) {
+            return new Answer(node.member, "", node.refusal);
+        }
+        try {
+            FormFields answer = ask(node.member, fieldsOf(last).add(STEP, DIGEST), DIGEST_SECONDS);
+            return new Answer(node.member, answer.text(DIGEST), "");
+        } catch (IOException | IllegalArgumentException unable) {
+            return new Answer(node.member, "", reason(unable));
+        }
+    }
+
+    /** Asks a member. The leader asks itself through its port too, so that its own disk cannot block it for ever. */
+    private FormFields ask(Member member, FormFields question, int seconds) throws IOException {
+        String text;
+        try {
+            text = entries.ask(
+                    member.address(),
+                    QUESTION + question.add(PEER, member.peer()).encoded(),
+                    seconds);
+        } catch (IOException silent) {
+            throw new IOException("it does not answer", silent);
+        }
+        FormFields answer;
+        try {
+            answer = read(text);
+        } catch (IllegalArgumentException otherVersion) {
+            throw new IOException("its version of Claviger cannot compute this digest", otherVersion);
+        }
+        if (answer.optional(REFUSAL).isPresent()) {
+            throw new IOException(answer.text(REFUSAL));
+        }
+        return answer;
+    }
+
+    /** Answers a question that begins with {@link #QUESTION}. <b>Blocks.</b> */
+    String answer(String text) {
+        try {
+            return answer(read(text.substring(QUESTION.length()))).encoded();
+        } catch (IOException | InterruptedException | RuntimeException | OutOfMemoryError unable) {
+            return fields().add(REFUSAL, reason(unable)).encoded();
+        }
+    }
+
+    private FormFields answer(FormFields question) throws IOException, InterruptedException {
+        if (!question.text(PEER).equals(self)) {
+            throw new IOException("it does not have the data directory of this member");
+        }
+        return question.text(STEP).equals(PREPARE)
+                ? fieldsOf(entries.digests().prepare())
+                : fields().add(DIGEST, entries.digests().digestAfter(entryOf(question)));
+    }
+
+    private static String reason(Throwable unable) {
+        return Objects.requireNonNullElse(unable.getMessage(), unable.toString());
+    }
+
+    private static FormFields fields() {
+        return FormFields.ofFormat(FORMAT).add(VERSION, StateCopy.DIGEST_VERSION);
+    }
+
+    private static FormFields read(String text) {
+        FormFields fields = FormFields.read(text.getBytes(UTF_8), FORMAT);
+        if (!fields.text(VERSION).equals(StateCopy.DIGEST_VERSION)) {
+            throw new IllegalArgumentException("the digest has another version");
+        }
+        return fields;
+    }
+
+    private static FormFields fieldsOf(LogId entry) {
+        return fields().add(INDEX, entry.getIndex()).add(TERM, entry.getTerm());
+    }
+
+    private static LogId entryOf(FormFields fields) {
+        return new LogId(fields.number(INDEX), fields.number(TERM));
+    }
+}

@@ -1,0 +1,16 @@
+package io.claviger.server.cluster.raft;
+
+/** How well the disk of a node suits a leader, the best state first. Nodes send each other the position in this list. */
+enum DiskState {
+    READY,
+
+    /** A leader would refuse new locks. */
+    FULL,
+
+    /** The last write took seconds, or does not end. */
+    HANGING;
+
+    boolean isBetterThan(DiskState other) {
+        return compareTo(other) < 0;
+    }
+}

@@ -1,0 +1,256 @@
+package io.claviger.server.cluster.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LocalFileMetaOutter.LocalFileMeta;
+import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
+import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import io.claviger.ServerAddress;
+import io.claviger.engine.ByteReader;
+import io.claviger.engine.CorruptDataException;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.durable.StateCopy;
+import io.claviger.server.log.FileLog;
+import io.claviger.server.log.NodeUpgrade;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Translates the journal of a node of format 1 into the files of JRaft. Each node does this alone, and decides nothing:
+ * every entry keeps its index, also an unconfirmed one, and the terms keep their order. So only a node with all confirmed
+ * entries can win the next election.
+ *
+ * <pre>
+ * 1 or 2, index, term, confirmed index (8 bytes each), data   a command, or the members; it replaces all later entries
+ * 3, term, member                                            a vote
+ * 4, index                                                   a snapshot of the leader has replaced all earlier records
+ * </pre>
+ *
+ * <p>A snapshot has the term and the vote, the unconfirmed entries, then the index, the term and the members of the last
+ * confirmed entry, and the engine.
+ */
+final class FormerJournal implements NodeUpgrade.Translation {
+    static final String ENGINE = "jraft";
+
+    /** Confirmed entries before the newest 16 MiB go into the snapshot, because JRaft's entries stay in memory. */
+    private static final long KEPT_BYTES = 16L << 20;
+
+    private static final byte COMMAND = 1;
+    private static final byte MEMBERS = 2;
+    private static final byte VOTE = 3;
+    private static final byte SNAPSHOT = 4;
+    private static final int HEADER_BYTES = 1 + 3 * Long.BYTES;
+
+    private final Path files;
+    private final long keptBytes;
+    private long term;
+    private long confirmed;
+
+    /** The state after the entry that {@link #base} describes. */
+    private final StateCopy engine = new StateCopy();
+
+    private final SnapshotMeta.Builder base = SnapshotMeta.newBuilder().setLastIncludedIndex(0);
+
+    /** The entries up to {@link #base}, as long as they are an incomplete beginning, which no snapshot can hold. */
+    private final List<LogEntry> beginning = new ArrayList<>();
+
+    /** The entries after {@link #base}. */
+    private final Deque<LogEntry> entries = new ArrayDeque<>();
+
+    private long bytes;
+
+    FormerJournal(Path files, long keptBytes) {
+        this.files = files;
+        this.keptBytes = keptBytes;
+    }
+
+    /**
+     * Converts the directory of a node if it has format 1, see {@link NodeUpgrade}. <b>Blocks</b> until this is durable.
+     *
+     * @param directory the directory for the log of the cluster
+     */
+    static void convert(Path directory) throws IOException {
+        FormerJournal former = new FormerJournal(directory.resolve(ENGINE), KEPT_BYTES);
+        if (NodeUpgrade.run(former.files, former)) {
+            LoggerFactory.getLogger(FormerJournal.class)
+                    .info("Converted the data directory to format 2. The log ends at entry {}", former.lastIndex());
+        }
+    }
+
+    /** Reads the journal in a directory, even while a node of format 1 writes it. Changes no file. */
+    static StoredLog read(Path directory) throws IOException {
+        FormerJournal former = FileLog.copy(directory, () -> new FormerJournal(directory.resolve(ENGINE), 0));
+        LogId last = new LogId(former.base.getLastIncludedIndex(), former.base.getLastIncludedTerm());
+        return new StoredLog(former.engine, last, List.copyOf(former.entries));
+    }
+
+    // ------------------------------------------------------------------------------------------ reading
+
+    @Override
+    public void restore(long record, ByteBuffer snapshot) {
+        ByteReader in = new ByteReader(snapshot);
+        term = in.readNumber();
+        in.readText();
+        List<byte[]> unconfirmed = in.readAll(() -> in.readBytes().toArray());
+        confirmed = in.readNumber();
+        LogId last = new LogId(confirmed, translated(in.readNumber()));
+        include(members(last, in.readBytes().toArray()));
+        engine.restore(confirmed, snapshot);
+        unconfirmed.forEach(this::add);
+    }
+
+    @Override
+    public void apply(long record, byte[] form) {
+        ByteReader in = new ByteReader(form);
+        switch (in.readByte()) {
+            case VOTE -> term = in.readNumber();
+            case SNAPSHOT -> {
+                long index = in.readNumber();
+                if (index != confirmed) {
+                    throw new CorruptDataException("the snapshot of entry " + index + " is missing");
+                }
+            }
+            case COMMAND, MEMBERS -> add(form);
+            default -> throw new CorruptDataException("record " + record + " has an unknown kind");
+        }
+    }
+
+    private void add(byte[] form) {
+        ByteBuffer header = ByteBuffer.wrap(form, 1, HEADER_BYTES - 1);
+        long index = header.getLong();
+        if (index <= confirmed) {
+            return; // A snapshot has overtaken this entry on the way to the disk.
+        }
+        if (index > lastIndex() + 1) {
+            throw new CorruptDataException("entry " + index + " does not continue the log");
+        }
+        while (lastIndex() >= index) {
+            bytes -= length(entries.removeLast());
+        }
+        LogId id = new LogId(index, translated(header.getLong()));
+        byte[] data = Arrays.copyOfRange(form, HEADER_BYTES, form.length);
+        entries.add(form[0] == COMMAND ? command(id, data) : members(id, data));
+        bytes += length(entries.getLast());
+        confirmed = Math.max(confirmed, Math.min(index, header.getLong()));
+        while (bytes > keptBytes && base.getLastIncludedIndex() < confirmed) {
+            bytes -= length(entries.getFirst());
+            moveToSnapshot(entries.removeFirst());
+        }
+    }
+
+    private void moveToSnapshot(LogEntry entry) {
+        include(entry);
+        if (entry.getType() == EntryType.ENTRY_TYPE_DATA) {
+            engine.apply(entry.getId().getIndex(), entry.getData().array());
+        }
+        if (engine.isEmpty()) {
+            beginning.add(entry);
+        } else {
+            beginning.clear();
+        }
+    }
+
+    private void include(LogEntry entry) {
+        base.setLastIncludedIndex(entry.getId().getIndex())
+                .setLastIncludedTerm(entry.getId().getTerm());
+        if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION) {
+            base.clearPeers().clearOldPeers();
+            entry.getPeers().forEach(peer -> base.addPeers(peer.toString()));
+            if (entry.getOldPeers() != null) {
+                entry.getOldPeers().forEach(peer -> base.addOldPeers(peer.toString()));
+            }
+        }
+    }
+
+    private long lastIndex() {
+        return base.getLastIncludedIndex() + entries.size();
+    }
+
+    private static int length(LogEntry entry) {
+        return entry.getData().remaining();
+    }
+
+    /** The first entry of a former log has the term 0, which means "no entry" to JRaft. So all terms grow by one. */
+    private static long translated(long formerTerm) {
+        return formerTerm + 1;
+    }
+
+    private static LogEntry command(LogId id, byte[] data) {
+        LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_DATA);
+        entry.setId(id);
+        entry.setData(ByteBuffer.wrap(data));
+        return entry;
+    }
+
+    /** Reads {@code ID=ADDRESS,…;ID=ADDRESS,…}: the members, and those before a change that is under way. */
+    private static LogEntry members(LogId id, byte[] data) {
+        String[] lists = new String(data, UTF_8).split(";", -1);
+        LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
+        entry.setId(id);
+        entry.setPeers(peers(lists[0]));
+        if (!lists[1].isEmpty()) {
+            entry.setOldPeers(peers(lists[1]));
+        }
+        return entry;
+    }
+
+    private static List<PeerId> peers(String members) {
+        return Stream.of(members.split(",", -1))
+                .map(member -> member.split("=", 2))
+                .map(parts -> PortRpc.peer(new Member(parts[0], ServerAddress.parse(parts[1]))))
+                .toList();
+    }
+
+    // ------------------------------------------------------------------------------------------ writing
+
+    @Override
+    public void writeTo(NodeUpgrade target) throws IOException {
+        if (term == 0) {
+            // Every member has been in a term. A node that has forgotten its votes must not vote again.
+            throw new CorruptDataException("the journal of this node is missing");
+        }
+        if (!engine.isEmpty()) {
+            Path snapshot =
+                    files.resolve("snapshot").resolve(Snapshot.JRAFT_SNAPSHOT_PREFIX + base.getLastIncludedIndex());
+            target.writeFile(snapshot.resolve(NodeMachine.FILE), engine::writeTo);
+            target.writeFile(snapshot.resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE), this::describeSnapshot);
+        }
+        List<LogEntry> kept =
+                Stream.concat(beginning.stream(), entries.stream()).toList();
+        // In a term of its own, the node has not voted. So the former vote needs no translation.
+        long nextTerm = translated(term) + 1;
+        target.writeJournal(
+                files.resolve("journal"), JournalStorage.records(nextTerm, lastIndex() - kept.size() + 1, kept));
+    }
+
+    /** Writes what JRaft's {@code ProtoBufFile} reads. That class can write only to files that it opens itself. */
+    private void describeSnapshot(OutputStream file) throws IOException {
+        LocalSnapshotPbMeta description = LocalSnapshotPbMeta.newBuilder()
+                .setMeta(base)
+                .addFiles(LocalSnapshotPbMeta.File.newBuilder()
+                        .setName(NodeMachine.FILE)
+                        .setMeta(LocalFileMeta.getDefaultInstance()))
+                .build();
+        DataOutputStream out = new DataOutputStream(file);
+        for (byte[] part :
+                List.of(description.getDescriptorForType().getFullName().getBytes(UTF_8), description.toByteArray())) {
+            out.writeInt(part.length);
+            out.write(part);
+        }
+    }
+}

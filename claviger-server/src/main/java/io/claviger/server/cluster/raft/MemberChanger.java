@@ -1,0 +1,219 @@
+package io.claviger.server.cluster.raft;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.error.RaftError;
+import io.claviger.server.cluster.port.Member;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes JRaft through a change of members, so that the change is checked first and always ends. Thread-safe.
+ *
+ * <p>JRaft first sends the data to each new node. Nothing is in the log yet, so the change can be given up. Then it appends
+ * an entry with the former and the new members, which needs a majority of both, and one with the new members alone. From the
+ * first of these entries on, the change cannot be undone, and a new leader completes it.
+ */
+public final class MemberChanger {
+    /** How long a member that works may take to confirm an entry. */
+    private static final long CONFIRM_MILLIS = 5_000;
+
+    private static final long CONFIRM_POLL_MILLIS = 10;
+    private static final long POLL_MILLIS = 100;
+    private static final long WRITE_NANOS = 2_000_000_000L;
+
+    public static final String UNCONFIRMED =
+            "the change is in the log, but no majority has confirmed it yet. It continues"
+                    + " when the nodes and their disks work again. See claviger cluster status";
+    public static final String DEPOSED = "the leader has changed, so the change may or may not have been made."
+            + " See claviger cluster status, and repeat the command if needed";
+
+    private final String self;
+    private final RaftNode node;
+    private final MemberList list;
+    private final Contacts contacts;
+    private final LongSupplier ownStored;
+    private volatile @Nullable MemberChange running;
+
+    /** {@code ownStored} returns the index of the last entry on this node's disk. */
+    MemberChanger(String self, RaftNode node, MemberList list, Contacts contacts, LongSupplier ownStored) {
+        this.self = self;
+        this.node = node;
+        this.list = list;
+        this.contacts = contacts;
+        this.ownStored = ownStored;
+    }
+
+    /**
+     * Replaces the members. <b>Blocks</b> until the new members have the data, or the change is given up.
+     *
+     * @param former the members that the caller has seen
+     * @throws IOException with the reason, and with what has become of the change
+     */
+    public synchronized void replace(List<Member> former, List<Member> members, MemberChange watched)
+            throws IOException {
+        list.update();
+        if (!list.current().equals(former)) {
+            throw new IOException("the members have changed meanwhile. Try again");
+        }
+        if (list.isChanging()) {
+            throw new IOException("an earlier change still waits for a majority. See claviger cluster status");
+        }
+        List<Member> added =
+                members.stream().filter(member -> !list.contains(member)).toList();
+        running = watched;
+        try {
+            requireMajority(members, added, watched);
+            change(members, added, watched);
+            // The administrator may stop another node next.
+            awaitConfirmed(working -> added.stream().allMatch(working));
+        } catch (IllegalStateException closing) {
+            throw new IOException(DEPOSED, closing);
+        } finally {
+            running = null;
+            list.update();
+        }
+    }
+
+    /** Only a new entry shows who works: a node may have died a moment ago, and heartbeats do not need a disk. */
+    private void requireMajority(List<Member> members, List<Member> added, MemberChange watched) throws IOException {
+        CompletableFuture<?> written = watched.write();
+        if (!isDone(written, CONFIRM_MILLIS) || written.isCompletedExceptionally()) {
+            throw new IOException(
+                    "the cluster confirms no write now. Nothing was changed. See claviger cluster status");
+        }
+        Function<Predicate<Member>, Optional<String>> refusal =
+                working -> MajorityCheck.refusal(members, working.or(added::contains), contacts, self);
+        Optional<String> refused =
+                refusal.apply(awaitConfirmed(working -> refusal.apply(working).isEmpty()));
+        if (refused.isPresent()) {
+            throw new IOException(refused.get());
+        }
+    }
+
+    /** Waits some seconds at most until enough members have all present entries. Returns which members have them. */
+    private Predicate<Member> awaitConfirmed(Predicate<Predicate<Member>> isEnough) throws IOException {
+        long last = node.get().getLastLogIndex();
+        long begun = System.nanoTime();
+        Predicate<Member> working = member -> {
+            Contacts.Contact contact = contacts.of(member.peer());
+            return member.peer().equals(self)
+                    ? ownStored.getAsLong() >= last
+                    : contact.stored() >= last && contact.heardNanos() - begun > 0;
+        };
+        while (!isEnough.test(working) && System.nanoTime() - begun < TimeUnit.MILLISECONDS.toNanos(CONFIRM_MILLIS)) {
+            pause(CONFIRM_POLL_MILLIS);
+        }
+        return working;
+    }
+
+    private void change(List<Member> members, List<Member> added, MemberChange watched) throws IOException {
+        Watch watch = new Watch(added, watched);
+        while (watched.stopReason().isEmpty()) {
+            watch.observe();
+            CompletableFuture<Status> done = list.change(members);
+            while (!isDone(done, POLL_MILLIS)) {
+                watch.observe();
+            }
+            Status status = done.join();
+            if (status.isOk()) {
+                return;
+            }
+            // JRaft gives up if a new member is silent for one election timeout. A new leader is busy for a moment.
+            if (status.getRaftError() != RaftError.ECATCHUP && status.getRaftError() != RaftError.EBUSY) {
+                throw new IOException(DEPOSED);
+            }
+            pause(POLL_MILLIS);
+        }
+        throw new IOException(watched.stopReason().orElseThrow() + ". The members are unchanged");
+    }
+
+    /** Follows one change, and keeps it from waiting for ever. */
+    private final class Watch {
+        private final Map<Member, CatchUp> added = new LinkedHashMap<>();
+        private final MemberChange watched;
+        private long wroteNanos;
+        private long caughtUpNanos;
+
+        Watch(List<Member> members, MemberChange watched) {
+            this.watched = watched;
+            members.forEach(member -> added.put(member, new CatchUp(member, contacts, watched::nanoTime)));
+            wroteNanos = watched.nanoTime();
+            caughtUpNanos = wroteNanos;
+        }
+
+        void observe() throws IOException {
+            long now = watched.nanoTime();
+            if (added.keySet().stream().allMatch(list::contains)) {
+                if (now - caughtUpNanos > TimeUnit.SECONDS.toNanos(CatchUp.STALL_SECONDS)) {
+                    throw new IOException(UNCONFIRMED);
+                }
+                return;
+            }
+            caughtUpNanos = now;
+            long last = node.get().getLastLogIndex();
+            List<MemberChange.Joining> joining = new ArrayList<>();
+            added.forEach((member, catchUp) -> {
+                catchUp.observe(last);
+                // JRaft reads this once in each election timeout.
+                node.get().getOptions().setCatchupMargin(catchUp.margin());
+                catchUp.problem().ifPresent(problem -> watched.stop("node " + member.node() + " " + problem));
+                joining.add(new MemberChange.Joining(member, catchUp.text()));
+            });
+            watched.report(List.copyOf(joining));
+            if (now - wroteNanos > WRITE_NANOS) {
+                // JRaft looks at a new member only when it confirms entries, and can miss the last time.
+                wroteNanos = now;
+                var unused = watched.write();
+            }
+        }
+    }
+
+    private static void pause(long millis) throws IOException {
+        isDone(new CompletableFuture<>(), millis);
+    }
+
+    private static boolean isDone(CompletableFuture<?> future, long millis) throws IOException {
+        try {
+            future.get(millis, TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException | TimeoutException notOk) {
+            return future.isDone();
+        } catch (InterruptedException closing) {
+            Thread.currentThread().interrupt();
+            throw new IOException(DEPOSED, closing);
+        }
+    }
+
+    /** Stops the change that is under way, if there is one. JRaft transfers no leadership during a change. */
+    void stopChange(String reason) {
+        MemberChange current = running;
+        if (current != null) {
+            current.stop(reason);
+        }
+    }
+
+    /**
+     * Returns whether calls to a node are held back, because its change was stopped. JRaft has no method that cancels a
+     * change, but drops it when the new node is silent. If the change has reached the log first, the calls continue.
+     */
+    boolean isMuted(Member to) {
+        MemberChange current = running;
+        return current != null
+                && current.stopReason().isPresent()
+                && !list.contains(to)
+                && current.joining().stream()
+                        .anyMatch(each -> each.node().peer().equals(to.peer()));
+    }
+}

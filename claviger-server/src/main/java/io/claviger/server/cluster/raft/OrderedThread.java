@@ -1,0 +1,30 @@
+package io.claviger.server.cluster.raft;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/** Runs tasks in their order that may wait for the disk. The thread ends when it is idle, so it needs no closing. */
+final class OrderedThread implements Executor {
+    private static final long IDLE_SECONDS = 10;
+
+    private final ThreadPoolExecutor thread;
+
+    OrderedThread(String name) {
+        thread = new ThreadPoolExecutor(
+                1,
+                1,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new DefaultThreadFactory(name, true));
+        thread.allowCoreThreadTimeOut(true);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        thread.execute(task);
+    }
+}

@@ -1,0 +1,532 @@
+package io.claviger.server.cluster.raft;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.closure.ReadIndexClosure;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
+import com.google.protobuf.Message;
+import io.claviger.ServerAddress;
+import io.claviger.engine.CorruptDataException;
+import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.durable.LoggedState;
+import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.DamagedLogException;
+import io.claviger.server.log.ExplainedException;
+import io.claviger.server.log.ReplicatedLog;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The log of a cluster. An entry is durable when a majority of the nodes has it on disk. Only the leader appends entries.
+ *
+ * <p>SOFAJRaft decides everything. This class connects it to the journal, the port and the state. All methods are
+ * thread-safe, and those that only return a fact never wait for the disk.
+ */
+public final class RaftLog implements ReplicatedLog, MemberNetwork {
+    /** With more pending entries, fewer commands would share one. */
+    private static final int MAX_PENDING = 2;
+
+    /** A leader has 10 s to repair its snapshot. Then another node takes the lead. */
+    private static final long REPAIR_NANOS = 10_000_000_000L;
+
+    private static final long WATCH_MILLIS = 50;
+    private static final long PASS_ON_MILLIS = 1_500;
+    private static final long FOUND_MILLIS = 5_000;
+    private static final Logger log = LoggerFactory.getLogger(RaftLog.class);
+
+    private final Path directory;
+    private final Member self;
+    private final LoggedState replica;
+    private final Leadership leadership;
+    private final PendingEntries pending = new PendingEntries(this::refused);
+    private final ReadBarriers reads = new ReadBarriers(this::checkLead);
+    private final Contacts contacts = new Contacts(System::nanoTime);
+    private final ElectionTimeout timeout;
+    private final ExecutorService slow =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-raft-slow", true));
+    private final ScheduledExecutorService watcher =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-raft-watch", true));
+    private final JournalStorage storage;
+    private final SnapshotFiles snapshotFiles;
+    private final NodeSnapshots snapshots;
+    private final NodeMachine machine;
+    private final NodeDigests digests;
+    private final Succession succession;
+    private final NodePort port;
+    private final IncomingCalls incoming;
+    private final RaftNode node;
+    private final MemberList members;
+    private final MemberChanger changer;
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean isStarted;
+
+    /** Reports changes of the leader, in their order. The methods must not block. */
+    public interface Elections {
+        /** This server leads now. */
+        void leading();
+
+        /** This server no longer leads. */
+        void following();
+
+        /** Another server leads now. */
+        void ledBy(String peer);
+    }
+
+    /** Opens the journal in a directory. Tests use disks that fail. */
+    @FunctionalInterface
+    public interface Journals {
+        CallerLog open(Path directory) throws IOException;
+    }
+
+    /**
+     * Reads the journal. <b>Blocks</b> until this is done.
+     *
+     * @param directory the directory of the log
+     * @param port the port for other nodes, which this log closes
+     * @param replica applies the entries
+     * @throws IOException if the journal is damaged
+     */
+    public RaftLog(
+            Path directory,
+            Journals journals,
+            SnapshotStep.Listener steps,
+            NodePort port,
+            LoggedState replica,
+            Elections elections)
+            throws IOException {
+        RaftProcess.prepare();
+        this.directory = directory;
+        this.self = port.self();
+        this.port = port;
+        this.timeout = new ElectionTimeout(port.electionTimeout(), System::nanoTime);
+        this.replica = replica;
+        this.leadership = new Leadership(self.peer(), elections);
+        Path files = directory.resolve(FormerJournal.ENGINE);
+        try {
+            FormerJournal.convert(directory);
+            storage =
+                    new JournalStorage(journals.open(files.resolve("journal")), new JournalContent(), new DiskEvents());
+        } catch (DamagedLogException | CorruptDataException damaged) {
+            throw withAdvice(damaged);
+        }
+        try {
+            snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"), firstEntry(), slow, steps);
+            // The port passes no call on before this node joins a group.
+            incoming = new IncomingCalls(
+                    this::raft, contacts, timeout, this::diskState, new OrderedThread("claviger-raft-entries"), slow);
+        } catch (CorruptDataException damaged) {
+            storage.journal().close();
+            throw withAdvice(damaged);
+        } catch (IOException | RuntimeException unusable) {
+            storage.journal().close();
+            throw unusable;
+        }
+        port.redirect(self);
+        snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
+        digests = new NodeDigests(storage, snapshotFiles);
+        succession = new Succession(System::nanoTime, contacts, this::diskState);
+        machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
+        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, this::diskState, this::isAllowed);
+        node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
+        members = new MemberList(node, port);
+        changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
+    }
+
+    /** Opens the port, see {@link NodePort#listen}. */
+    public void listen(UnaryOperator<String> answers) throws IOException {
+        port.listen(answers, incoming);
+    }
+
+    private NodeImpl raft() {
+        return node.get();
+    }
+
+    // ------------------------------------------------------------------------------------------ failures
+
+    private ExplainedException withAdvice(Throwable damage) {
+        return new ExplainedException(
+                damage.getMessage() + ". If the other nodes work, delete " + directory.getParent()
+                        + ", start this node again, and run: claviger cluster replace " + self.node(),
+                damage);
+    }
+
+    private final class DiskEvents implements JournalStorage.Listener {
+        @Override
+        public void diskFull(boolean full) {
+            replica.diskFull(full);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            fail(cause);
+        }
+    }
+
+    private void fail(Throwable cause) {
+        if (closed.get() || !failure.compareAndSet(null, cause) || !isStarted) {
+            return;
+        }
+        boolean isDamage = cause instanceof CorruptDataException || cause instanceof DamagedLogException;
+        Throwable reported = isDamage ? withAdvice(cause) : cause;
+        log.error("The log of the cluster has failed", reported);
+        replica.failed(reported);
+        pending.failAll(reported);
+    }
+
+    public boolean isClosed() {
+        return closed.get();
+    }
+
+    /** Returns the port for other nodes. */
+    public NodePort port() {
+        return port;
+    }
+
+    /** Returns how long the recent writes to this node's disk took; 0 if there were none. */
+    public long diskNanos() {
+        return storage.meanWriteNanos();
+    }
+
+    /** Returns the index at which the journal begins. */
+    long firstEntry() {
+        return storage.content().first();
+    }
+
+    /** A snapshot that stays damaged counts as a hanging disk, because version 0.1.0 knows no further state. */
+    private DiskState diskState() {
+        return snapshotFiles.isDamagedFor(REPAIR_NANOS) ? DiskState.HANGING : storage.diskState();
+    }
+
+    public boolean isDiskHanging() {
+        return storage.diskState() == DiskState.HANGING;
+    }
+
+    public boolean isDiskFull() {
+        return storage.diskState() == DiskState.FULL;
+    }
+
+    /** Returns whether the log has ended by itself. */
+    public boolean hasFailed() {
+        return failure.get() != null;
+    }
+
+    // ------------------------------------------------------------------------------------------ members
+
+    /**
+     * Continues as a member of a group. <b>Blocks</b> until the snapshot is loaded.
+     *
+     * @throws IOException if the snapshot is damaged, or the journal is gone. Then this node does not know its votes
+     */
+    public void resume(UUID group) throws IOException {
+        if (storage.content().isEmpty()) {
+            throw withAdvice(new IOException("the journal of this node is missing"));
+        }
+        open(group, false);
+    }
+
+    /** Waits for a group to add this node. <b>Blocks</b> until the disk is ready for that. */
+    public void join(UUID group) throws IOException {
+        if (storage.content().isEmpty() && !storage.vote(0, PeerId.emptyPeer())) {
+            throw new IOException("the journal cannot be written");
+        }
+        open(group, false);
+    }
+
+    /**
+     * Founds a group, of which this node is the only member for now. <b>Blocks</b> until this is on the disk.
+     *
+     * @throws IOException if that takes more than some seconds. Then this method must be called again
+     */
+    public void found(UUID group) throws IOException {
+        open(group, true);
+        if (!waitUntil(this::leads, FOUND_MILLIS)) {
+            throw new IOException("the disk is slow");
+        }
+    }
+
+    private synchronized void open(UUID group, boolean founds) throws IOException {
+        if (!node.isOpen()) {
+            try {
+                node.open(founds);
+            } catch (CorruptDataException damaged) {
+                throw withAdvice(Objects.requireNonNullElse(failure.get(), damaged));
+            }
+            isStarted = true;
+            members.update();
+            watcher.scheduleWithFixedDelay(this::watch, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+        }
+        port.join(group.toString());
+    }
+
+    /** Asks another node a question, see {@link NodePort#ask}. */
+    @Override
+    public String ask(ServerAddress other, String question, int seconds) throws IOException {
+        return port.ask(other, question, seconds);
+    }
+
+    /** Returns the members as far as this node knows them, with the addresses to which their messages are sent. */
+    @Override
+    public List<Member> members() {
+        return members.current();
+    }
+
+    /** Returns the members with the addresses in the log. */
+    @Override
+    public List<Member> joinedMembers() {
+        return members.joined();
+    }
+
+    /** Sends the messages for a member to its address, until this node ends. */
+    @Override
+    public void redirect(Member moved) {
+        port.redirect(moved);
+    }
+
+    /** Returns the members with their state. Only the leader hears from all of them. */
+    public List<ClusterControl.Node> nodes() {
+        return members().stream()
+                .map(this::state)
+                .sorted(Comparator.comparing(ClusterControl.Node::name))
+                .toList();
+    }
+
+    private ClusterControl.Node state(Member member) {
+        boolean isSelf = member.peer().equals(self.peer());
+        return new ClusterControl.Node(
+                member.node(),
+                member.address().toString(),
+                member.peer().equals(leader()),
+                isSelf ? 0 : contacts.silentMillis(member.peer()),
+                isSelf ? storage.content().last() : contacts.of(member.peer()).stored());
+    }
+
+    /**
+     * Replaces the members of the group. <b>Blocks</b> until the new members have all data.
+     *
+     * @param former the members that the caller has seen
+     * @throws IOException if the members have changed since, this server does not lead, or a new member does not answer
+     */
+    public void setMembers(List<Member> former, List<Member> next) throws IOException {
+        changer.replace(former, next, MemberChange.withoutWrites());
+    }
+
+    public MemberChanger changer() {
+        return changer;
+    }
+
+    /** Returns the members before the change that this node's log ends in; empty if there is no such change. */
+    public List<Member> formerMembers() {
+        List<LogEntry> changes = storage.content().memberEntries();
+        List<PeerId> former =
+                changes.isEmpty() ? null : changes.get(changes.size() - 1).getOldPeers();
+        return Objects.requireNonNullElse(former, List.<PeerId>of()).stream()
+                .map(peer -> port.routed(PortRpc.member(peer.getEndpoint())))
+                .toList();
+    }
+
+    NodeDigests digests() {
+        return digests;
+    }
+
+    /**
+     * Returns the newest confirmed entry on the leader's disk. <b>Blocks</b> while a vote is written.
+     *
+     * @throws IllegalStateException if this node does not lead. Then its disk may still have entries that were replaced
+     */
+    LogId lastConfirmed() {
+        long applied = raft().getLastAppliedLogIndex();
+        if (!raft().isLeader()) {
+            throw new IllegalStateException("this node does not lead");
+        }
+        return digests.storedUpTo(applied);
+    }
+
+    /** Returns the index of the last entry on this node's disk. */
+    public long lastStored() {
+        return storage.content().last();
+    }
+
+    // ------------------------------------------------------------------------------------------ the leader
+
+    private void watch() {
+        try {
+            node.adjust();
+            members.update();
+            if (!digests.holdsSnapshots()) {
+                snapshots.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
+            }
+            Optional<Member> better = succession.successor(
+                    leads() ? members.joined() : List.of(), storage.content().last());
+            if (better.isPresent()) {
+                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs, or has a damaged snapshot";
+                log.warn(
+                        "The disk of this node {}. Node {} takes the lead",
+                        disk,
+                        better.get().node());
+                changer.stopChange("the disk of the leader " + disk);
+                transferTo(better.get());
+            }
+        } catch (RuntimeException broken) {
+            fail(broken);
+        }
+    }
+
+    private boolean isAllowed(Member to, Message request) {
+        if (changer.isMuted(to) || StaleMembers.removesReceiverEarly(request)) {
+            return false;
+        }
+        if (request instanceof RequestVoteRequest vote && vote.getPreVote()) {
+            return succession.mayStand(timeout.leaderlessNanos());
+        }
+        return !(request instanceof TimeoutNowRequest) || succession.mayTakeOver(to, members.joined());
+    }
+
+    private void transferTo(Member next) {
+        raft().transferLeadershipTo(PortRpc.peer(next));
+    }
+
+    /** Lets another node lead, if one answers. <b>Blocks</b> until it does, for 1.5 seconds at most. */
+    public void passLeadershipOn() {
+        Optional<Member> next = contacts.best(members.joined());
+        if (leads() && next.isPresent() && !closed.get()) {
+            slow.execute(() -> transferTo(next.get()));
+            waitUntil(() -> !leads() && !leader().isEmpty(), PASS_ON_MILLIS);
+        }
+    }
+
+    private static boolean waitUntil(BooleanSupplier condition, long millis) {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        try {
+            while (!condition.getAsBoolean() && System.nanoTime() - end < 0) {
+                Thread.sleep(1);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return condition.getAsBoolean();
+    }
+
+    /** Returns whether this node leads, so that it may append entries. */
+    public boolean leads() {
+        return leadership.leads();
+    }
+
+    /** Returns the id of the leader; empty if this node knows none. */
+    public String leader() {
+        return leadership.leader();
+    }
+
+    /** Returns how long this node has not heard from the leader; 0 if it leads. */
+    public long silentMillis() {
+        return leads() ? 0 : contacts.silentMillis(leader());
+    }
+
+    // ------------------------------------------------------------------------------------------ entries
+
+    @Override
+    public void start(Replica state) {
+        // The log starts when it has a group, since other nodes may send entries from then on.
+    }
+
+    @Override
+    public CompletionStage<Void> append(byte[] entry) {
+        return pending.append(replica.stamp(entry), raft()::apply);
+    }
+
+    private void refused() {
+        if (raft().isLeader()) {
+            leadership.restart();
+        }
+    }
+
+    /**
+     * Waits until the entries are confirmed that this node has appended so far. <b>Blocks</b>, unless this node stops
+     * leading. A sequencer must not begin earlier: it would take them for its own.
+     */
+    public void settle() {
+        pending.settle();
+    }
+
+    @Override
+    public CompletionStage<Void> readBarrier() {
+        return reads.next();
+    }
+
+    private CompletionStage<Void> checkLead() {
+        CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
+        try {
+            // Without a timeout, because the calls have one.
+            raft().readIndex(new byte[0], new ReadIndexClosure(-1) {
+                @Override
+                public void run(Status status, long index, byte[] context) {
+                    confirmed.complete(status.isOk());
+                }
+            });
+        } catch (IllegalStateException closing) {
+            confirmed.complete(false);
+        }
+        return confirmed
+                .thenCompose(isOk -> isOk ? members.settled() : confirmed)
+                .thenAccept(isOk -> {
+                    if (!isOk || !leads()) {
+                        throw new RejectedExecutionException("this node may no longer lead the cluster");
+                    }
+                });
+    }
+
+    @Override
+    public boolean isShared() {
+        return true;
+    }
+
+    @Override
+    public int maxPending() {
+        return MAX_PENDING;
+    }
+
+    @Override
+    public void close() {
+        if (closed.getAndSet(true)) {
+            return;
+        }
+        // Without an interrupt, which would close the file that a thread is writing.
+        watcher.shutdown();
+        node.close(slow);
+        port.close();
+        storage.journal().close();
+        pending.failAll(new RejectedExecutionException("the log is closed"));
+        slow.shutdown();
+    }
+
+    /** Returns whether the work on files has ended too. On a slow disk, it can outlast {@link #close}. */
+    boolean hasEnded() {
+        return slow.isTerminated();
+    }
+}

@@ -1,0 +1,261 @@
+package io.claviger.server.cluster.raft;
+
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.conf.Configuration;
+import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.core.State;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.option.RaftOptions;
+import com.alipay.sofa.jraft.option.ReadOnlyOption;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.alipay.sofa.jraft.storage.LogStorage;
+import com.alipay.sofa.jraft.storage.RaftMetaStorage;
+import com.alipay.sofa.jraft.storage.SnapshotStorage;
+import com.google.protobuf.Message;
+import io.claviger.engine.CorruptDataException;
+import io.claviger.server.cluster.port.Member;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * JRaft's node with its settings. Most of its methods wait for a lock that is held while a vote is written, so they block
+ * on a hanging disk.
+ *
+ * <p>JRaft compares members as text, with their addresses. A node that calls itself by another address than the log does
+ * would never stand for election. So the node takes its name from the log, and is opened again when the log first names it.
+ */
+final class RaftNode {
+    /** The calls to one member that may be under way, and the bytes after which each takes no further entry. */
+    private static final int PENDING_CALLS = 8;
+
+    private static final int CALL_BYTES = 256 * 1024;
+    private static final int CALL_MILLIS = 30_000;
+
+    /** After an hour, the copy of a snapshot begins anew. The port notices a dead follower by itself. */
+    private static final int SNAPSHOT_MILLIS = 3_600_000;
+
+    /** The length of each of JRaft's four queues. */
+    private static final int QUEUED_TASKS = 1024;
+
+    /** JRaft starts a third of them for the answers to votes and snapshots. */
+    private static final int ANSWER_THREADS = 6;
+
+    private static final int LEASE_PERCENT = 100;
+    private static final long CLOSE_SECONDS = 5;
+
+    private final Member self;
+    private final JournalStorage storage;
+    private final SnapshotFiles snapshots;
+    private final NodeMachine machine;
+    private final OutgoingCalls calls;
+    private final ElectionTimeout timeout;
+    private volatile @Nullable NodeImpl node;
+    private volatile boolean closed;
+
+    RaftNode(
+            Member self,
+            JournalStorage storage,
+            SnapshotFiles snapshots,
+            NodeMachine machine,
+            OutgoingCalls calls,
+            ElectionTimeout timeout) {
+        this.self = self;
+        this.storage = storage;
+        this.snapshots = snapshots;
+        this.machine = machine;
+        this.calls = calls;
+        this.timeout = timeout;
+    }
+
+    boolean isOpen() {
+        return node != null;
+    }
+
+    NodeImpl get() {
+        return Objects.requireNonNull(node, "this node belongs to no cluster yet");
+    }
+
+    /**
+     * Loads the snapshot, and starts the node. <b>Blocks.</b>
+     *
+     * @param founds whether this node is the first member of an empty log
+     * @throws CorruptDataException if the snapshot and the journal do not fit together
+     */
+    void open(boolean founds) throws IOException {
+        List<PeerId> stored = storedMembers();
+        PeerId name = ownName(stored).orElse(PortRpc.peer(self));
+        List<PeerId> first = founds ? List.of(name) : List.of();
+        NodeOptions options = options(new Configuration(first));
+        if ((stored.isEmpty() ? first : stored).equals(List.of(name))) {
+            // A sole member elects itself at the end of JRaft's start, which fails if the timer has elected it already.
+            // Its vote sets the usual delay.
+            options.getRaftOptions().setMaxElectionDelayMs(Integer.MAX_VALUE / 2);
+        }
+        open(name, options);
+    }
+
+    private List<PeerId> storedMembers() throws IOException {
+        List<LogEntry> entries = storage.content().memberEntries();
+        if (!entries.isEmpty()) {
+            return entries.get(entries.size() - 1).getPeers();
+        }
+        return snapshots.newest().stream()
+                .flatMap(snapshot -> snapshot.getPeersList().stream())
+                .map(PeerId::parsePeer)
+                .toList();
+    }
+
+    private Optional<PeerId> ownName(List<PeerId> members) {
+        return members.stream()
+                .filter(member -> PortRpc.member(member.getEndpoint()).peer().equals(self.peer()))
+                .findFirst();
+    }
+
+    private void open(PeerId name, NodeOptions options) {
+        NodeManager.getInstance().addAddress(name.getEndpoint());
+        // Not the address in the log: a new node fetches the snapshot before it knows that this one has moved.
+        snapshots.setServerAddr(PortRpc.peer(self).getEndpoint());
+        // NodeOptions.validate and RaftGroupService would need Bolt.
+        NodeImpl opened = new NodeImpl(RaftProcess.GROUP, name) {
+            @Override
+            public Message handlePreVoteRequest(RequestVoteRequest request) {
+                return super.handlePreVoteRequest(StaleMembers.received(request, peers()));
+            }
+        };
+        node = opened;
+        boolean isOpen;
+        try {
+            isOpen = opened.init(options);
+        } catch (IllegalArgumentException inconsistent) {
+            isOpen = false;
+        }
+        if (!isOpen) {
+            throw new CorruptDataException("the snapshot of this node is missing or damaged");
+        }
+    }
+
+    private NodeOptions options(Configuration first) {
+        NodeOptions options = new PortRpc.Options(calls);
+        options.setInitialConf(first);
+        options.setFsm(machine);
+        options.setServiceFactory(new Storages(options.getRaftOptions()));
+        options.setSnapshotUri("snapshot"); // Without a value, JRaft has no snapshots. Storages ignores it.
+        options.setSnapshotIntervalSecs(0); // NodeSnapshots asks for them.
+        // The timers for candidates and for a leader without a majority keep their first period.
+        options.setElectionTimeoutMs(ElectionTimeout.VOTING_MILLIS);
+        // Reads do not use the lease. It only decides when a leader without a majority resigns.
+        options.setLeaderLeaseTimeRatio(LEASE_PERCENT);
+        options.setRpcDefaultTimeout(CALL_MILLIS);
+        options.setRpcProcessorThreadPoolSize(ANSWER_THREADS);
+        options.setRpcInstallSnapshotTimeout(SNAPSHOT_MILLIS);
+        options.setTimerPoolSize(1);
+        options.setDisableCli(true);
+        RaftOptions raft = options.getRaftOptions();
+        raft.setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
+        raft.setMaxElectionDelayMs(ElectionTimeout.DELAY_MILLIS);
+        raft.setElectionHeartbeatFactor(ElectionTimeout.VOTING_MILLIS / ElectionTimeout.HEARTBEAT_MILLIS);
+        raft.setDisruptorBufferSize(QUEUED_TASKS);
+        raft.setMaxReplicatorInflightMsgs(PENDING_CALLS);
+        raft.setMaxBodySize(CALL_BYTES);
+        raft.setMaxByteCountPerRpc(OpenSnapshot.PART_BYTES);
+        return options;
+    }
+
+    private final class Storages extends DefaultJRaftServiceFactory {
+        private final RaftOptions options;
+
+        Storages(RaftOptions options) {
+            this.options = options;
+        }
+
+        @Override
+        public LogStorage createLogStorage(String uri, RaftOptions unused) {
+            return storage;
+        }
+
+        @Override
+        public RaftMetaStorage createRaftMetaStorage(String uri, RaftOptions unused) {
+            return new JournalVotes(storage, nanos -> {
+                timeout.voted(nanos);
+                // At once, because JRaft starts its timer next.
+                options.setMaxElectionDelayMs(timeout.delayMillis());
+            });
+        }
+
+        @Override
+        public SnapshotStorage createSnapshotStorage(NodeOptions unused) {
+            return snapshots;
+        }
+    }
+
+    /** Returns the members in the log, with the addresses with which they joined, in the order of their ids. */
+    List<Member> members() {
+        return peers().stream()
+                .map(peer -> PortRpc.member(peer.getEndpoint()))
+                .sorted(Comparator.comparing(Member::peer))
+                .toList();
+    }
+
+    private List<PeerId> peers() {
+        Configuration current = get().getCurrentConf();
+        return current == null ? List.of() : current.getPeers();
+    }
+
+    /** Gives JRaft the election timeout and the name that it should have now. Only one thread calls this. */
+    void adjust() {
+        NodeImpl open = get();
+        if (open.getNodeState() == State.STATE_LEADER || open.getNodeState() == State.STATE_TRANSFERRING) {
+            timeout.ledBy(self.peer());
+        }
+        int millis = timeout.millis();
+        open.getRaftOptions().setMaxElectionDelayMs(timeout.delayMillis());
+        if (open.getOptions().getElectionTimeoutMs() != millis) {
+            open.getRaftOptions().setElectionHeartbeatFactor(millis / ElectionTimeout.HEARTBEAT_MILLIS);
+            open.resetElectionTimeoutMs(millis);
+        }
+        ownName(peers()).filter(name -> !name.equals(open.getServerId())).ifPresent(this::rename);
+    }
+
+    private synchronized void rename(PeerId name) {
+        if (!closed) {
+            // Without a limit: two nodes must never write to the same journal.
+            shutDown().join();
+            open(name, options(new Configuration()));
+        }
+    }
+
+    private CompletableFuture<Status> shutDown() {
+        CompletableFuture<Status> ended = new CompletableFuture<>();
+        NodeImpl open = get();
+        open.shutdown(ended::complete);
+        NodeManager.getInstance().removeAddress(open.getServerId().getEndpoint());
+        return ended;
+    }
+
+    /** Stops the node. <b>Blocks</b> for 5 seconds at most, even if the disk hangs. */
+    void close(Executor background) {
+        closed = true;
+        if (isOpen()) {
+            CompletableFuture.supplyAsync(this::shutDownAfterRename, background)
+                    .thenCompose(ended -> ended)
+                    .completeOnTimeout(Status.OK(), CLOSE_SECONDS, TimeUnit.SECONDS)
+                    .exceptionally(neverStarted -> Status.OK())
+                    .join();
+        }
+    }
+
+    private synchronized CompletableFuture<Status> shutDownAfterRename() {
+        return shutDown();
+    }
+}

@@ -1,0 +1,72 @@
+package io.claviger.server.cluster.raft;
+
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.util.SignalHelper;
+import com.alipay.sofa.jraft.util.ThreadPoolsFactory;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.RunnableFuture;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The settings of JRaft that apply to the whole process. They are made before its first node is created. */
+final class RaftProcess {
+    /** JRaft's name of every group. The port keeps the clusters apart. */
+    static final String GROUP = "claviger";
+
+    private static final Logger log = LoggerFactory.getLogger(RaftProcess.class);
+    private static boolean isPrepared;
+
+    private RaftProcess() {}
+
+    static synchronized void prepare() {
+        if (isPrepared) {
+            return;
+        }
+        isPrepared = true;
+        ThreadPoolsFactory.registerThreadPool(GROUP, new Tasks());
+        ignoreDumpSignal();
+    }
+
+    /**
+     * Runs every task of JRaft to its end. JRaft's own pool can refuse a task, and then replication stops for ever.
+     *
+     * <p>The only task that JRaft cancels is the download of a snapshot, which also ends by a flag of its own. If its
+     * future could be cancelled, JRaft would continue while the task still writes to the directory of the next snapshot.
+     */
+    private static final class Tasks extends ThreadPoolExecutor {
+        Tasks() {
+            super(
+                    0,
+                    Integer.MAX_VALUE,
+                    1,
+                    TimeUnit.MINUTES,
+                    new SynchronousQueue<>(),
+                    new DefaultThreadFactory("claviger-raft-task", true));
+        }
+
+        @Override
+        protected <T> RunnableFuture<T> newTaskFor(Runnable task, T result) {
+            return new FutureTask<>(task, result) {
+                @Override
+                public boolean cancel(boolean mayInterrupt) {
+                    return false;
+                }
+            };
+        }
+    }
+
+    /** JRaft would answer SIGUSR2 with files in the working directory. It installs its handler when its node is loaded. */
+    private static void ignoreDumpSignal() {
+        try {
+            Class.forName(NodeImpl.class.getName());
+            SignalHelper.addSignal(SignalHelper.SIG_USR2, List.of());
+        } catch (ClassNotFoundException | IllegalArgumentException unsupported) {
+            log.debug("SIGUSR2 cannot be handled", unsupported);
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package io.claviger.server.cluster.raft;
+
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.option.RaftOptions;
+import com.alipay.sofa.jraft.option.SnapshotCopierOptions;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotCopier;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
+import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotCopier;
+import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
+import io.claviger.engine.CorruptDataException;
+import io.claviger.server.security.RareMessage;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives the leader's snapshot with JRaft's copier, and stores it. It succeeds exactly if the snapshot has become the
+ * newest one, so JRaft loads every snapshot that is stored, even after a cancellation. After a failure the node continues,
+ * and the leader tries again.
+ */
+final class SnapshotDownload extends SnapshotCopier {
+    /** JRaft uses EIO for the disks of both nodes. This begins its message if the leader's has failed. */
+    private static final String UNREADABLE = "Fail to read";
+
+    private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
+
+    private final LocalSnapshotCopier copier = new LocalSnapshotCopier();
+    private final SnapshotFiles files;
+    private final SnapshotDraft draft;
+    private final Executor background;
+    private final RetryPause pause;
+    private final RareMessage failure;
+    private boolean hasEnded;
+    private volatile @Nullable SnapshotReader stored;
+
+    /**
+     * Creates a download that has not begun.
+     *
+     * @param pause hears whether this node could store what it got
+     */
+    SnapshotDownload(SnapshotFiles files, Executor background, RetryPause pause, RareMessage failure) {
+        this.files = files;
+        this.draft = files.create();
+        this.background = background;
+        this.pause = pause;
+        this.failure = failure;
+    }
+
+    /** Returns false if the address of the snapshot is malformed. */
+    boolean init(String uri, SnapshotCopierOptions options) {
+        copier.setStorage(new LocalSnapshotStorage(draft.getPath(), null, new RaftOptions()) {
+            @Override
+            public @Nullable SnapshotWriter create(boolean fromEmpty) {
+                return draft.prepare() ? draft : null;
+            }
+
+            @Override
+            public @Nullable SnapshotReader open() {
+                return null;
+            }
+        });
+        return copier.init(uri, options);
+    }
+
+    @Override
+    public void start() {
+        copier.start();
+    }
+
+    /** Waits for the end. Several threads do that if the leader repeats its request. */
+    @Override
+    public synchronized void join() throws InterruptedException {
+        if (hasEnded) {
+            return;
+        }
+        try {
+            copier.join();
+            if (draft.isComplete()) {
+                files.store(draft);
+                stored = files.openForLoading();
+                pause.succeeded();
+            } else {
+                explain();
+            }
+        } catch (CorruptDataException damaged) {
+            refuse("The snapshot of the leader has arrived damaged: " + damaged.getMessage()
+                    + ". Check the disk of the leader, and the free space on this one");
+        } catch (IOException | RuntimeException failed) {
+            // If this method threw, JRaft would refuse all entries from now on.
+            cannotStore(failed.toString());
+        }
+        hasEnded = true;
+        if (stored == null) {
+            draft.discard();
+            // Not EIO: after that, JRaft ends the node.
+            setError(RaftError.EAGAIN, "the snapshot was not stored");
+        }
+    }
+
+    private void explain() {
+        IOException own = draft.failure();
+        String message = Objects.requireNonNullElse(copier.getErrorMsg(), "a file cannot be created");
+        if (own != null) {
+            cannotStore(own.toString());
+        } else if (message.startsWith(UNREADABLE)) {
+            warn("The leader cannot read its snapshot, see its log. This node waits for another one");
+        } else if (copier.isOk() || copier.getRaftError() == RaftError.EIO) {
+            cannotStore(message);
+        } else if (copier.getRaftError() != RaftError.ECANCELED) {
+            warn("The download of the leader's snapshot was interrupted (" + message + "). It begins again");
+        }
+    }
+
+    private void cannotStore(String reason) {
+        refuse("This node cannot store the snapshot of the leader (" + reason
+                + "). Check its disk, and free some space");
+    }
+
+    private void refuse(String message) {
+        pause.failed();
+        warn(message);
+    }
+
+    private void warn(String message) {
+        if (failure.isDue()) {
+            log.warn("{}", message);
+        }
+    }
+
+    @Override
+    public @Nullable SnapshotReader getReader() {
+        return stored;
+    }
+
+    /** Returns at once. JRaft holds the lock of the node, and the copier would wait for the disk. */
+    @Override
+    public void cancel() {
+        background.execute(copier::cancel);
+    }
+
+    @Override
+    public void close() throws IOException {
+        copier.close();
+    }
+}

@@ -1,0 +1,66 @@
+package io.claviger.server.cluster.raft;
+
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import com.google.protobuf.Message;
+import io.claviger.server.cluster.port.Member;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Lets a majority elect a leader although its nodes know different members. Thread-safe.
+ *
+ * <p>In Raft, a node votes without looking at its list of members. JRaft does so for votes, but refuses the pre-vote of a
+ * node that it does not know. It uses the name in a pre-vote for nothing else, and stores nothing. So such a request gets a
+ * name that the voter knows, and JRaft still compares the terms and the logs, and protects a working leader. The port has
+ * checked that the candidate belongs to this cluster. Real votes are never touched, so safety does not depend on this class.
+ */
+final class StaleMembers {
+    private final Set<String> askedByOwnName = ConcurrentHashMap.newKeySet();
+
+    /** Returns a pre-vote that this node has received, under the name of a member that it knows. */
+    static RequestVoteRequest received(RequestVoteRequest preVote, List<PeerId> known) {
+        boolean isKnown = known.stream().anyMatch(peer -> peer.toString().equals(preVote.getServerId()));
+        return isKnown || known.isEmpty()
+                ? preVote
+                : preVote.toBuilder().setServerId(known.get(0).toString()).build();
+    }
+
+    /**
+     * Returns the request to send. Nodes of 0.1.0 rename nothing, so each second pre-vote has the name of its receiver. The
+     * others keep their name, because a new member may not know its own yet.
+     */
+    Message toSend(Member to, Message request) {
+        if (request instanceof RequestVoteRequest vote && vote.getPreVote() && !askedByOwnName.add(to.peer())) {
+            askedByOwnName.remove(to.peer());
+            return vote.toBuilder().setServerId(vote.getPeerId()).build();
+        }
+        return request;
+    }
+
+    /**
+     * Returns whether a request tells its receiver that it is removed, before a majority knows that. Such a request must not
+     * be sent. If the leader then failed, the receiver could have the longest log, and would neither stand for election nor
+     * vote for a node that still needs its vote.
+     */
+    static boolean removesReceiverEarly(Message request) {
+        if (!(request instanceof AppendEntriesRequest entries)) {
+            return false;
+        }
+        for (int i = 0; i < entries.getEntriesCount(); i++) {
+            EntryMeta entry = entries.getEntries(i);
+            if (entry.getType() == EntryType.ENTRY_TYPE_CONFIGURATION
+                    && entry.getOldPeersCount() == 0
+                    && entry.getTerm() == entries.getTerm()
+                    && entries.getPrevLogIndex() + i + 1 > entries.getCommittedIndex()
+                    && !entry.getPeersList().contains(entries.getPeerId())) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,231 @@
+package io.claviger.server.cluster.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.claviger.internal.FormFields;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.wire.Response;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides when the nodes compare their states, and keeps the alarms. An alarm stops nothing, because the majority can be the
+ * damaged side. Thread-safe.
+ *
+ * <p>Each node asks the leader for a comparison when it has a new snapshot or a new leader, and so also after its start. The
+ * leader makes one comparison at a time. It tells all nodes about the alarms, so that the next leader has them.
+ */
+public final class StateChecks {
+    private static final String REQUEST = "compare soon";
+    private static final String ALARMS = "alarms ";
+    private static final String OK = "ok";
+    private static final int FORMAT = 1;
+    private static final String TO = "to";
+    private static final String INDEX = "index";
+    private static final String PEER = "peer";
+    private static final long WATCH_MILLIS = 1_000;
+
+    /** The nodes can begin a snapshot in this pause, however often administrators ask for comparisons. */
+    private static final long GAP_MILLIS = 200;
+
+    /** The requests of this time share a comparison, and clients reconnect first after an election. */
+    private static final Duration DELAY = Duration.ofSeconds(5);
+
+    /** After a comparison, the next automatic one waits this many times as long as it took. */
+    private static final int PAUSE_FACTOR = 10;
+
+    /** A comparison is repeated after this time, unless all members were equal. */
+    private static final Duration REPEAT = Duration.ofMinutes(10);
+
+    private static final Logger log = LoggerFactory.getLogger(StateChecks.class);
+
+    private final String self;
+    private final RaftLog entries;
+    private final DigestExchange exchange;
+    private final ScheduledExecutorService thread =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-compare", true));
+    private final AtomicBoolean isRequested = new AtomicBoolean();
+
+    /** The ids of the members whose state differs. */
+    private volatile Set<String> alarms = Set.of();
+
+    /** The comparison for administrators that has not begun yet. Guarded by this. */
+    private @Nullable CompletableFuture<DigestTally> next;
+
+    // Confined to the thread.
+    private String lastCause = "";
+    private long earliestNanos = System.nanoTime();
+    private Optional<Long> dueNanos = Optional.empty();
+
+    /** Creates the checks of the member with the id {@code self}. */
+    public StateChecks(String self, RaftLog entries) {
+        this.self = self;
+        this.entries = entries;
+        this.exchange = new DigestExchange(self, entries);
+    }
+
+    public void start() {
+        var unused = thread.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void watch() {
+        try {
+            requestIfChanged();
+            if (!entries.leads()) {
+                return;
+            }
+            long now = System.nanoTime();
+            long soon = now + DELAY.toNanos();
+            if (isRequested.getAndSet(false)) {
+                dueNanos = Optional.of(dueNanos.filter(due -> due - soon < 0).orElse(soon));
+            }
+            if (dueNanos.filter(due -> now - due >= 0).isPresent() && now - earliestNanos >= 0) {
+                compare();
+            }
+        } catch (IOException | RuntimeException notNow) {
+            log.debug("The states cannot be compared now", notNow);
+        }
+    }
+
+    private void requestIfChanged() throws IOException {
+        String leader = entries.leader();
+        String cause = leader.isEmpty() ? "" : leader + " " + entries.digests().snapshotIndex();
+        if (!cause.equals(lastCause)) {
+            for (Member member : entries.members()) {
+                if (member.peer().equals(leader)) {
+                    entries.ask(member.address(), REQUEST, Contacts.ANSWER_SECONDS);
+                }
+            }
+            lastCause = cause;
+        }
+    }
+
+    /** Compares the states in a comparison that begins after this call. Never blocks. */
+    public synchronized CompletionStage<Response.Comparison> check(long sequence) {
+        CompletableFuture<DigestTally> shared = next;
+        if (shared == null) {
+            shared = new CompletableFuture<>();
+            next = shared;
+            try {
+                thread.execute(this::checkNext);
+            } catch (RejectedExecutionException closing) {
+                shared.completeExceptionally(closing);
+            }
+        }
+        return shared.handle((tally, failure) -> failure == null
+                ? tally.response(sequence)
+                : new Response.Comparison(sequence, 0, List.of(), "the leader has changed or stopped. Try again"));
+    }
+
+    private void checkNext() {
+        // Not a delay of the task, which would pass during the previous comparison.
+        try {
+            Thread.sleep(GAP_MILLIS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        CompletableFuture<DigestTally> shared;
+        synchronized (this) {
+            shared = next;
+            next = null;
+        }
+        if (shared != null) {
+            try {
+                shared.complete(compare());
+            } catch (RuntimeException deposed) {
+                shared.completeExceptionally(deposed);
+            }
+        }
+    }
+
+    private DigestTally compare() {
+        long begun = System.nanoTime();
+        DigestTally tally = exchange.collect();
+        long now = System.nanoTime();
+        earliestNanos = now + PAUSE_FACTOR * (now - begun);
+        dueNanos = tally.isAllEqual() ? Optional.empty() : Optional.of(now + REPEAT.toNanos());
+        log.debug("Compared the states: {}", tally);
+        Set<String> found = tally.alarmsAfter(alarms);
+        setAlarms(found, tally.index());
+        for (DigestTally.Answer answer : tally.answers()) {
+            if (!answer.digest().isEmpty() && !answer.member().peer().equals(self)) {
+                tell(answer.member(), found, tally.index());
+            }
+        }
+        return tally;
+    }
+
+    private void tell(Member member, Set<String> found, long index) {
+        FormFields message = FormFields.ofFormat(FORMAT).add(TO, member.peer()).add(INDEX, index);
+        found.forEach(peer -> message.add(PEER, peer));
+        try {
+            entries.ask(member.address(), ALARMS + message.encoded(), Contacts.ANSWER_SECONDS);
+        } catch (IOException silent) {
+            log.debug("Node {} gets the alarms after the next comparison", member.node(), silent);
+        }
+    }
+
+    private synchronized void setAlarms(Set<String> found, long index) {
+        if (found.equals(alarms)) {
+            return;
+        }
+        alarms = found;
+        if (found.isEmpty()) {
+            log.info("The states of the nodes no longer differ after entry {}", index);
+        } else {
+            log.error(
+                    "The states of the nodes differ after entry {}: the digest of {} is not that of a majority. Either"
+                            + " side may have lost confirmed changes. Run claviger cluster check, and see recovery.md in"
+                            + " the manual",
+                    index,
+                    differing().stream().map(node -> "node " + node).collect(Collectors.joining(" and ")));
+        }
+    }
+
+    /** Returns the names of the members whose state differs, in their order. Never blocks. */
+    public Set<String> differing() {
+        Set<String> peers = alarms;
+        return entries.members().stream()
+                .filter(member -> peers.contains(member.peer()))
+                .map(Member::node)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Answers another node; empty if the question has another subject. <b>Blocks.</b> */
+    public Optional<String> answer(String question) {
+        if (question.equals(REQUEST)) {
+            isRequested.set(true);
+            return Optional.of(OK);
+        }
+        if (question.startsWith(ALARMS)) {
+            FormFields message =
+                    FormFields.read(question.substring(ALARMS.length()).getBytes(UTF_8), FORMAT);
+            if (message.text(TO).equals(self)) {
+                setAlarms(Set.copyOf(message.all(PEER)), message.number(INDEX));
+            }
+            return Optional.of(OK);
+        }
+        return question.startsWith(DigestExchange.QUESTION) ? Optional.of(exchange.answer(question)) : Optional.empty();
+    }
+
+    /** Begins no more comparisons. */
+    public void close() {
+        thread.shutdown();
+    }
+}

@@ -1,0 +1,161 @@
+package io.claviger.server.cluster.relay;
+
+import io.claviger.server.net.Transport;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the bytes of one side on to the other. Reads more only when they are written, so a slow side needs no
+ * memory. If a client ends its output early, Netty reads its bytes before the leader is connected. They are kept
+ * until then.
+ */
+// Netty's futures need no check: a failed operation closes the channel.
+@SuppressWarnings("FutureReturnValueIgnored")
+final class Passing extends ChannelInboundHandlerAdapter {
+    private static final int CONNECT_MILLIS = 2_000;
+
+    private final Channel self;
+    private final CompositeByteBuf early = Unpooled.compositeBuffer();
+    private boolean inputEnded;
+    private @Nullable Channel other;
+
+    Passing(Channel self) {
+        this.self = self;
+    }
+
+    /** Begins to pass bytes on in both directions. Both channels have this handler, unless they are closed. */
+    static void join(Channel one, Channel another) {
+        begin(one, another);
+        begin(another, one);
+    }
+
+    private static void begin(Channel from, Channel to) {
+        if (!from.eventLoop().inEventLoop()) {
+            from.eventLoop().execute(() -> begin(from, to));
+            return;
+        }
+        Passing passing = from.pipeline().get(Passing.class);
+        if (passing == null || !from.isActive()) {
+            to.close();
+        } else {
+            passing.begin(to);
+        }
+    }
+
+    /** Connects to an address. The channel has this handler, and reads nothing until {@link #join}. */
+    static CompletionStage<Channel> connect(EventLoop loop, InetSocketAddress address) {
+        CompletableFuture<Channel> result = new CompletableFuture<>();
+        Transport.connector(loop)
+                .option(ChannelOption.AUTO_READ, false)
+                .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel opened) {
+                        opened.pipeline().addLast(new Passing(opened));
+                    }
+                })
+                .connect(address)
+                .addListener((ChannelFutureListener) connected -> {
+                    if (connected.isSuccess()) {
+                        result.complete(connected.channel());
+                    } else {
+                        result.completeExceptionally(connected.cause());
+                    }
+                });
+        return result;
+    }
+
+    private void begin(Channel target) {
+        other = target;
+        boolean hasEnded = inputEnded;
+        target.writeAndFlush(early).addListener(written -> {
+            if (!written.isSuccess()) {
+                self.close();
+            } else if (hasEnded) {
+                end(target);
+            } else {
+                readOn();
+            }
+        });
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        ByteBuf bytes = (ByteBuf) message;
+        Channel target = other;
+        if (target == null) {
+            early.addComponent(true, bytes);
+            return;
+        }
+        target.writeAndFlush(bytes).addListener(written -> {
+            if (written.isSuccess()) {
+                readOn();
+            } else {
+                self.close();
+            }
+        });
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            Channel target = other;
+            inputEnded = true;
+            if (target != null) {
+                end(target);
+            }
+        }
+    }
+
+    /** Netty's epoll transport fails a read after the end of the input, and closes the channel. */
+    private void readOn() {
+        if (!self.eventLoop().inEventLoop()) {
+            self.eventLoop().execute(this::readOn);
+        } else if (!inputEnded) {
+            self.read();
+        }
+    }
+
+    /** Ends the output of the other side, after all bytes are written. */
+    private void end(Channel target) {
+        target.writeAndFlush(Unpooled.EMPTY_BUFFER)
+                .addListener(written -> ((DuplexChannel) target)
+                        .shutdownOutput()
+                        .addListener(ended -> {
+                            if (!ended.isSuccess() || ((DuplexChannel) self).isOutputShutdown()) {
+                                // Both sides have sent everything. Netty would keep the channels open.
+                                self.close();
+                            }
+                        }));
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        Channel target = other;
+        if (target == null) {
+            early.release();
+        } else {
+            target.close();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable reset) {
+        ctx.close();
+    }
+}

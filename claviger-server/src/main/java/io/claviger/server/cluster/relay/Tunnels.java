@@ -1,0 +1,49 @@
+package io.claviger.server.cluster.relay;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.cluster.port.NodePort;
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Carries clients through the port for nodes, if the leader listens for clients only on the loopback address of its host.
+ * That costs more than a direct connection, but serves the local clients of every node. Thread-safe.
+ */
+// Netty's futures need no check: a failed operation closes the channel.
+@SuppressWarnings("FutureReturnValueIgnored")
+public final class Tunnels {
+    private final NodePort port;
+    private final Function<String, Optional<InetSocketAddress>> fronts;
+
+    /** Accepts tunnels from now on. {@code fronts} returns the address of a front by its name, while this node leads. */
+    public Tunnels(NodePort port, Function<String, Optional<InetSocketAddress>> fronts) {
+        this.port = port;
+        this.fronts = fronts;
+        port.acceptStreams(this::accepted);
+    }
+
+    /** Connects to a front of the leader. The channel is like that of {@link Passing#connect}. */
+    public CompletionStage<Channel> open(ServerAddress leader, String front) {
+        return port.openStream(leader, front, Passing::new);
+    }
+
+    private Passing accepted(String front, Channel tunnel) {
+        // Later, because the handler is not in the pipeline yet.
+        tunnel.eventLoop()
+                .execute(() -> fronts.apply(front).ifPresentOrElse(address -> connect(tunnel, address), tunnel::close));
+        return new Passing(tunnel);
+    }
+
+    private static void connect(Channel tunnel, InetSocketAddress front) {
+        Passing.connect(tunnel.eventLoop(), front).whenComplete((opened, failure) -> {
+            if (failure == null) {
+                Passing.join(tunnel, opened);
+            } else {
+                tunnel.close();
+            }
+        });
+    }
+}

@@ -1,0 +1,9 @@
+/**
+ * Passes the clients of a follower on to the leader.
+ *
+ * <p>Internal; may change in any release.
+ */
+@NullMarked
+package io.claviger.server.cluster.relay;
+
+import org.jspecify.annotations.NullMarked;

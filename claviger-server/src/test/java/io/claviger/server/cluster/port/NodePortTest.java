@@ -1,0 +1,213 @@
+package io.claviger.server.cluster.port;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.ClusterConfig;
+import io.claviger.testkit.FreePorts;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Connects two nodes, and refuses programs that do not belong to their cluster. */
+@Timeout(60)
+class NodePortTest {
+    @TempDir
+    Path folder;
+
+    private final List<NodePort> ports = new ArrayList<>();
+    private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+    private final ServerAddress address = freeAddress();
+
+    NodePortTest() throws IOException {}
+
+    private static ServerAddress freeAddress() throws IOException {
+        return new ServerAddress("localhost", FreePorts.next());
+    }
+
+    private NodePort open(String peer, ServerAddress at, @Nullable NodeTls tls) throws IOException {
+        NodePort port = new NodePort(new Member(peer, at), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        port.listen(question -> "answer to " + question, new Echo());
+        ports.add(port);
+        return port;
+    }
+
+    /** Answers each call with its request, except an empty one. */
+    private final class Echo implements NodePort.Receiver {
+        @Override
+        public void receive(String peer, byte[] request, Consumer<byte[]> answer) {
+            events.add(peer + " " + Arrays.toString(request));
+            if (request.length > 0) {
+                answer.accept(request);
+            }
+        }
+
+        @Override
+        public void disconnected(String peer) {
+            events.add(peer + " disconnected");
+        }
+    }
+
+    @AfterEach
+    void end() {
+        ports.forEach(NodePort::close);
+    }
+
+    private NodePort member(String peer, ServerAddress at) throws IOException {
+        NodePort port = open(peer, at, null);
+        port.join("group");
+        return port;
+    }
+
+    private CompletableFuture<byte[]> call(NodePort from, long millis, byte... request) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        from.call(new Member("a-1", address), request, millis, answer);
+        return answer;
+    }
+
+    @Test
+    void callsArriveInTheirOrder_andEachGetsItsOwnAnswer() throws Exception {
+        member("a-1", address);
+        NodePort other = member("b-1", freeAddress());
+        List<CompletableFuture<byte[]>> answers = new ArrayList<>();
+        for (byte i = 0; i < 100; i++) {
+            call(other, 30_000);
+            answers.add(call(other, 30_000, i));
+        }
+        for (byte i = 0; i < 100; i++) {
+            assertThat(answers.get(i).get()).containsExactly(i);
+            assertThat(List.of(events.take(), events.take())).containsExactly("b-1 []", "b-1 [" + i + "]");
+        }
+    }
+
+    @Test
+    void aLostConnectionFailsItsCalls_andTheNextCallConnectsAgain() throws Exception {
+        NodePort node = member("a-1", address);
+        NodePort other = member("b-1", freeAddress());
+        CompletableFuture<byte[]> unanswered = call(other, 600_000);
+        assertThat(events.take()).isEqualTo("b-1 []");
+        node.close();
+        ports.remove(node);
+        assertThatThrownBy(unanswered::get).hasCauseInstanceOf(IOException.class);
+        assertThat(arrives(other, "a-1")).isFalse();
+        member("a-1", address);
+        assertThat(arrives(other, "a-1")).isTrue();
+    }
+
+    @Test
+    void aNodeHearsThatItsCallerIsGone() throws Exception {
+        member("a-1", address);
+        NodePort other = member("b-1", freeAddress());
+        assertThat(arrives(other, "a-1")).isTrue();
+        other.close();
+        ports.remove(other);
+        assertThat(List.of(events.take(), events.take())).containsExactly("b-1 [1]", "b-1 disconnected");
+    }
+
+    @Test
+    void aCallWithoutAnAnswerEnds() throws Exception {
+        member("a-1", address);
+        assertThatThrownBy(call(member("b-1", freeAddress()), 1)::get).hasCauseInstanceOf(TimeoutException.class);
+    }
+
+    @Test
+    void callsFollowAMemberToAnotherAddress() throws Exception {
+        Member moved = new Member("a-1", freeAddress());
+        member("a-1", moved.address());
+        NodePort other = member("b-1", freeAddress());
+        assertThat(arrives(other, "a-1")).isFalse();
+        other.redirect(moved);
+        assertThat(arrives(other, "a-1")).isTrue();
+    }
+
+    @Test
+    void S12_aNodeOfTheFormerFormatIsRefused() throws Exception {
+        member("a-1", address);
+        try (Socket former = new Socket(address.host(), address.port())) {
+            byte[] hello = "hgroup\nb-1\na-1".getBytes(UTF_8);
+            former.getOutputStream()
+                    .write(ByteBuffer.allocate(Integer.BYTES + hello.length)
+                            .putInt(hello.length)
+                            .put(hello)
+                            .array());
+            assertThat(former.getInputStream().read()).isEqualTo(-1);
+        }
+        assertThat(events).isEmpty();
+    }
+
+    private boolean arrives(NodePort from, String to) {
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        from.call(new Member(to, address), new byte[] {1}, 30_000, answer);
+        return answer.handle((echo, failure) -> failure == null).join();
+    }
+
+    @Test
+    void S12_aNodeTakesNoMessagesForTheFormerNodeAtItsAddress() throws Exception {
+        NodePort node = open("a-1", address, null);
+        NodePort other = open("b-1", freeAddress(), null);
+        node.join("group");
+        other.join("group");
+        assertThat(arrives(other, "a-0")).isFalse();
+        assertThat(arrives(other, "a-1")).isTrue();
+    }
+
+    @Test
+    void aNodeTakesNoMessagesOfAnotherCluster() throws Exception {
+        NodePort node = open("a-1", address, null);
+        NodePort other = open("b-1", freeAddress(), null);
+        other.join("other group");
+        assertThat(arrives(other, "a-1")).isFalse();
+        node.join("group");
+        assertThat(arrives(other, "a-1")).isFalse();
+    }
+
+    @Test
+    void aNodeAnswersOnlyCertificatesOfItsAuthority() throws Exception {
+        NodeTls ours = identity("ours");
+        NodePort node = open("a-1", address, ours);
+        assertThat(node.ask(address, "card", 2)).isEqualTo("answer to card");
+        NodePort foreign = open("b-1", freeAddress(), identity("theirs"));
+        assertThatThrownBy(() -> foreign.ask(address, "card", 2))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("does not answer");
+        NodePort plain = open("c-1", freeAddress(), null);
+        assertThatThrownBy(() -> plain.ask(address, "card", 2)).isInstanceOf(IOException.class);
+    }
+
+    private NodeTls identity(String authorityName) throws Exception {
+        X509Bundle authority =
+                certificate(authorityName).setIsCertificateAuthority(true).buildSelfSigned();
+        X509Bundle node = certificate("node").addSanDnsName("localhost").buildIssuedBy(authority);
+        return NodeTls.of(new ClusterConfig.NodeTls(
+                file(authorityName + ".pem", node.getCertificatePathPEM()),
+                file(authorityName + ".key", node.getPrivateKeyPEM()),
+                file(authorityName + ".ca", authority.getCertificatePEM())));
+    }
+
+    private static CertificateBuilder certificate(String name) {
+        return new CertificateBuilder().ecp256().subject("CN=" + name);
+    }
+
+    private Path file(String name, String content) throws IOException {
+        return Files.writeString(folder.resolve(name), content);
+    }
+}

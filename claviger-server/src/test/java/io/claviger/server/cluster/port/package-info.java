@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.server.cluster.port;
+
+import org.jspecify.annotations.NullMarked;

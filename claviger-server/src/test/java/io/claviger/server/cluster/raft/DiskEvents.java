@@ -1,0 +1,17 @@
+package io.claviger.server.cluster.raft;
+
+/** Remembers what a journal has reported about its disk. */
+final class DiskEvents implements JournalStorage.Listener {
+    volatile boolean isFull;
+    volatile boolean hasFailed;
+
+    @Override
+    public void diskFull(boolean full) {
+        isFull = full;
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        hasFailed = true;
+    }
+}

@@ -1,0 +1,42 @@
+package io.claviger.server.cluster.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.ClusterConfig;
+import org.junit.jupiter.api.Test;
+
+class ElectionTimeoutTest {
+    private long nowNanos = -7;
+    private final ElectionTimeout timeout = new ElectionTimeout(ClusterConfig.DEFAULT_ELECTION_TIMEOUT, () -> nowNanos);
+
+    @Test
+    void aLeaderThatPausesForASecondKeepsItsTime() {
+        timeout.ledBy("a-1");
+        nowNanos += 1_000_000_000;
+        timeout.disconnected("b-1");
+        assertThat(timeout.millis()).isEqualTo(1_500);
+        assertThat(timeout.leaderlessNanos()).isZero();
+        nowNanos += 1_000_000_000;
+        assertThat(timeout.millis()).isEqualTo(ElectionTimeout.LOST_MILLIS);
+    }
+
+    @Test
+    void L7_aClosedConnectionShortensTheTimeout_untilALeaderCalls() {
+        timeout.ledBy("a-1");
+        timeout.disconnected("a-1");
+        nowNanos += 5;
+        assertThat(timeout.millis()).isEqualTo(ElectionTimeout.LOST_MILLIS);
+        assertThat(timeout.leaderlessNanos()).isEqualTo(5);
+        timeout.ledBy("a-1");
+        assertThat(timeout.millis()).isEqualTo(1_500);
+    }
+
+    @Test
+    void aSlowVoteWidensTheDelayOfThisElection() {
+        timeout.voted(300_000_000);
+        assertThat(timeout.millis()).isEqualTo(ElectionTimeout.VOTING_MILLIS);
+        assertThat(timeout.delayMillis()).isEqualTo(3_000);
+        timeout.ledBy("a-1");
+        assertThat(timeout.delayMillis()).isEqualTo(ElectionTimeout.DELAY_MILLIS);
+    }
+}

@@ -1,0 +1,77 @@
+package io.claviger.server.cluster.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
+import io.claviger.ServerAddress;
+import io.claviger.server.cluster.port.Member;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class StaleMembersTest {
+    private static final Member VOTER = new Member("c-1", new ServerAddress("c", 1));
+
+    private static RequestVoteRequest request(String candidate, boolean isPreVote) {
+        return RequestVoteRequest.newBuilder()
+                .setGroupId("")
+                .setServerId(candidate)
+                .setPeerId("c:1")
+                .setTerm(7)
+                .setLastLogTerm(6)
+                .setLastLogIndex(99)
+                .setPreVote(isPreVote)
+                .build();
+    }
+
+    @Test
+    void onlyTheNameOfAnUnknownCandidateChanges() {
+        List<PeerId> known = Stream.of("a:1", "b:1").map(PeerId::parsePeer).toList();
+        assertThat(StaleMembers.received(request("d:1", true), known)).isEqualTo(request("a:1", true));
+        assertThat(StaleMembers.received(request("b:1", true), known)).isEqualTo(request("b:1", true));
+    }
+
+    @Test
+    void preVotesAlternateTheirName_andRealVotesNeverChange() {
+        StaleMembers stale = new StaleMembers();
+        for (String name : List.of("d:1", "c:1", "d:1", "c:1")) {
+            assertThat(stale.toSend(VOTER, request("d:1", true))).isEqualTo(request(name, true));
+            assertThat(stale.toSend(VOTER, request("d:1", false))).isEqualTo(request("d:1", false));
+        }
+    }
+
+    /** The entry has the index 10, and the leader the term 7. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            d | false | 7 |  9 | true
+            c | false | 7 |  9 | false
+            d | true  | 7 |  9 | false
+            d | false | 7 | 10 | false
+            d | false | 6 |  0 | false
+            """)
+    void aNodeLearnsOfItsRemovalOnlyAfterAMajority(
+            String receiver, boolean isJoint, long term, long committed, boolean isHeldBack) {
+        EntryMeta.Builder entry = EntryMeta.newBuilder()
+                .setType(EntryType.ENTRY_TYPE_CONFIGURATION)
+                .setTerm(term)
+                .addAllPeers(List.of("a", "b", "c"))
+                .addAllOldPeers(isJoint ? List.of("a", "b", "c", "d") : List.of());
+        AppendEntriesRequest request = AppendEntriesRequest.newBuilder()
+                .setGroupId("")
+                .setServerId("a")
+                .setPeerId(receiver)
+                .setTerm(7)
+                .setPrevLogTerm(term)
+                .setPrevLogIndex(9)
+                .setCommittedIndex(committed)
+                .addEntries(entry)
+                .build();
+        assertThat(StaleMembers.removesReceiverEarly(request)).isEqualTo(isHeldBack);
+    }
+}

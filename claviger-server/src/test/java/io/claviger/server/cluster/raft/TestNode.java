@@ -1,0 +1,138 @@
+package io.claviger.server.cluster.raft;
+
+import io.claviger.ServerAddress;
+import io.claviger.engine.Command;
+import io.claviger.engine.EngineObserver;
+import io.claviger.engine.Event;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.durable.LoggedState;
+import io.claviger.server.durable.Recovery;
+import io.claviger.server.log.FaultyDisk;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.testkit.FreePorts;
+import io.netty.util.concurrent.DefaultEventExecutor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** A node with a log and a sequencer, but without clients. Its disk can fail. */
+final class TestNode implements RaftLog.Elections {
+    static final UUID GROUP = new UUID(1, 2);
+
+    final Member member;
+    final Path directory;
+    final FaultyDisk disk = new FaultyDisk();
+    final AtomicInteger leaderships = new AtomicInteger();
+    final List<Throwable> failures = new CopyOnWriteArrayList<>();
+    volatile SnapshotStep.Listener steps = SnapshotStep.Listener.NONE;
+
+    private final DefaultEventExecutor loop = new DefaultEventExecutor();
+    private final ExecutorService turns = Executors.newSingleThreadExecutor();
+    private volatile LoggedState state = new LoggedState(failures::add);
+    private volatile @Nullable RaftLog log;
+    private volatile @Nullable Sequencer sequencer;
+
+    TestNode(Path folder, String name) throws IOException {
+        member = new Member(name + "-1", new ServerAddress("127.0.0.1", FreePorts.next()));
+        directory = Files.createDirectories(folder.resolve(name).resolve("cluster"));
+    }
+
+    RaftLog open() throws IOException {
+        state = new LoggedState(failures::add);
+        NodePort port = new NodePort(member, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        RaftLog opened = new RaftLog(directory, disk::open, step -> steps.before(step), port, state, this);
+        log = opened;
+        opened.listen(question -> "");
+        return opened;
+    }
+
+    void resume() throws IOException {
+        open().resume(GROUP);
+    }
+
+    RaftLog log() {
+        return Objects.requireNonNull(log);
+    }
+
+    @Override
+    public void leading() {
+        leaderships.incrementAndGet();
+        turns.execute(() -> {
+            try {
+                log().settle();
+                sequencer = Recovery.lead(loop, log(), state, Duration.ofSeconds(5), EngineObserver.NONE);
+            } catch (IOException deposed) {
+                sequencer = null;
+            }
+        });
+    }
+
+    @Override
+    public void following() {
+        turns.execute(() -> {
+            sequencer = null;
+            state.follow();
+        });
+    }
+
+    @Override
+    public void ledBy(String peer) {}
+
+    /** Returns whether this node leads, and confirms a command and a read. */
+    boolean serves() {
+        Sequencer current = sequencer;
+        return current != null
+                && current.submit(new Command.Tick())
+                        .thenCompose(reply -> current.query(machine -> true))
+                        .toCompletableFuture()
+                        .completeOnTimeout(false, 10, TimeUnit.SECONDS)
+                        .exceptionally(deposed -> false)
+                        .join();
+    }
+
+    /** Returns whether this node leads, and accepts a command within a second. */
+    boolean confirms(Command command) {
+        Sequencer current = sequencer;
+        return current != null
+                && current.submit(command)
+                        .thenApply(reply -> !(reply instanceof Event.Rejected))
+                        .toCompletableFuture()
+                        .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                        .exceptionally(deposed -> false)
+                        .join();
+    }
+
+    /** Returns the state in memory; no bytes if there is none yet. */
+    byte[] state() {
+        return state.isEmpty() ? new byte[0] : state.snapshot();
+    }
+
+    /** Ends the log, without a transfer of the leadership. */
+    void stop() {
+        if (log != null) {
+            log().close();
+        }
+        following();
+        CompletableFuture.runAsync(() -> {}, turns).join();
+    }
+
+    void end() {
+        disk.repair();
+        stop();
+        turns.shutdown();
+        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+}

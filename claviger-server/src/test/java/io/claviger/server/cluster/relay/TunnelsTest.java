@@ -1,0 +1,103 @@
+package io.claviger.server.cluster.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.NodeTls;
+import io.claviger.server.net.Transport;
+import io.claviger.server.security.Guard;
+import io.claviger.server.security.RelayedClients;
+import io.claviger.testkit.FreePorts;
+import io.netty.channel.EventLoopGroup;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("full")
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class TunnelsTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    private static final class NoCalls implements NodePort.Receiver {
+        @Override
+        public void receive(String peer, byte[] request, Consumer<byte[]> answer) {}
+
+        @Override
+        public void disconnected(String peer) {}
+    }
+
+    private static ServerAddress freeAddress() throws IOException {
+        return new ServerAddress("127.0.0.1", FreePorts.next());
+    }
+
+    private static NodeTls tls(Path folder) throws Exception {
+        X509Bundle nodes = new CertificateBuilder()
+                .ecp256()
+                .subject("CN=nodes")
+                .addSanIpAddress("127.0.0.1")
+                .setIsCertificateAuthority(true)
+                .buildSelfSigned();
+        Path certificate = Files.writeString(folder.resolve("node.pem"), nodes.getCertificatePEM());
+        Path key = Files.writeString(folder.resolve("key.pem"), nodes.getPrivateKeyPEM());
+        return NodeTls.of(new ClusterConfig.NodeTls(certificate, key, certificate));
+    }
+
+    /** On two hosts without {@code --listen}, the leader's address for clients is that of the follower. */
+    @Test
+    void aClientReachesALeaderThatHasTheAddressOfItsRelay(@TempDir Path folder) throws Exception {
+        EventLoopGroup clientLoop = Transport.newLoops(1, "clients");
+        NodeTls tls = tls(folder);
+        ServerAddress leader = freeAddress();
+        NodePort ofLeader = new NodePort(new Member("a-1", leader), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        ofLeader.listen(question -> "", new NoCalls());
+        NodePort ofFollower =
+                new NodePort(new Member("b-1", freeAddress()), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        ofFollower.listen(question -> "", new NoCalls());
+        Relay relay = new Relay(
+                "text",
+                Guard.none(),
+                Transport.bootstrap(clientLoop),
+                new InetSocketAddress(LOOPBACK, 0),
+                name -> new CompletableFuture<>());
+        try (ServerSocket front = new ServerSocket(0, 1, LOOPBACK)) {
+            var unused = new Tunnels(ofLeader, name -> Optional.of((InetSocketAddress) front.getLocalSocketAddress()));
+            Tunnels tunnels = new Tunnels(ofFollower, name -> Optional.empty());
+            relay.leadTo(new Relay.Target(relay.address(), "key", Optional.of(() -> tunnels.open(leader, "text"))));
+            byte[] bytes = new byte[40_000];
+            new Random(1).nextBytes(bytes);
+            try (Socket client = new Socket(LOOPBACK, relay.address().getPort());
+                    Socket passedOn = front.accept()) {
+                assertThat(passedOn.getInputStream().readNBytes(RelayedClients.HEADER_BYTES))
+                        .isEqualTo(RelayedClients.header("key", LOOPBACK));
+                client.getOutputStream().write(bytes);
+                client.shutdownOutput();
+                assertThat(passedOn.getInputStream().readAllBytes()).isEqualTo(bytes);
+                passedOn.getOutputStream().write(bytes);
+                passedOn.shutdownOutput();
+                assertThat(client.getInputStream().readAllBytes()).isEqualTo(bytes);
+            }
+        } finally {
+            relay.close(1_000);
+            ofLeader.close();
+            ofFollower.close();
+            clientLoop.shutdownGracefully();
+        }
+    }
+}
