@@ -199,7 +199,7 @@ class LockApiE2eTest {
                                 "{'name':'s','capacity':4,'wait_seconds':30}",
                                 "{'name':'rw','mode':'read'}",
                                 "{'name':'rw','mode':'read'}",
-                                "{'name':'rw','mode':'write'}")
+                                "{'name':'rw','mode':'write','capacity':1,'permits':1}")
                         .map(body -> api.put(newRequest(), body).summary()))
                 .containsExactly(
                         "200 held", "423 busy", "200 held", "409 other_capacity", "200 held", "200 held", "423 busy");

@@ -7,6 +7,10 @@ import io.claviger.engine.Limits;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.http.ApiClient.Reply;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,6 +53,68 @@ class RecordApiE2eTest {
         assertThat(Double.parseDouble(read.header("Claviger-TTL"))).isBetween(500.0, 600.0);
         assertThat(api.delete(record, "If-Match", "W/" + second).status()).isEqualTo(204);
         assertThat(api.delete(record).summary()).isEqualTo("404 no_record");
+    }
+
+    @Test
+    void H10_aStarNeedsTheRecord_andAListOneOfItsVersions() {
+        String record = "record?key=star";
+        assertThat(api.put(record, "1", "If-Match", "*").summary()).isEqualTo("412 version_mismatch");
+        assertThat(api.delete(record, "If-Match", "*").summary()).isEqualTo("412 version_mismatch");
+        assertThat(api.put(record, "1", "If-Match", "\"0\"").status()).isEqualTo(412);
+        assertThat(api.put(record, "1", "If-Match", "").status()).isEqualTo(400);
+        String first = api.put(record, "1", "If-None-Match", "*").header("ETag");
+        String second = api.put(record, "2", "If-Match", "*").header("ETag");
+        assertThat(api.put(record, "3", "If-Match", "\"a,b\", ".repeat(2_000) + first)
+                        .status())
+                .isEqualTo(412);
+        assertThat(api.put(record, "3", "If-Match", "*", "Claviger-Fence", "a=1")
+                        .summary())
+                .isEqualTo("412 not_holding");
+        assertThat(api.put(record, "4", "If-Match", first + ", " + second).status())
+                .isEqualTo(204);
+        assertThat(api.get(record).summary()).isEqualTo("200 4");
+        assertThat(api.delete(record, "If-Match", "*").status()).isEqualTo(204);
+        assertThat(api.get(record).status()).isEqualTo(404);
+    }
+
+    @Test
+    void H10_concurrentWritesWithAStarEachTakeEffectOnce(@TempDir Path data) {
+        String record = "record?key=stars";
+        try (RestServer durable = RestServer.withConsole(ServerConfig.builder().dataDirectory(data))) {
+            ApiClient client = new ApiClient(durable.uri());
+            Supplier<List<String>> writeAll = () -> {
+                List<CompletableFuture<Reply>> calls = IntStream.range(0, 8)
+                        .mapToObj(i -> client.start("PUT", record, "v" + i, "If-Match", "*", KEY, "k" + i))
+                        .toList();
+                return calls.stream().map(call -> call.join().header("ETag")).toList();
+            };
+            client.put(record, "first");
+            List<String> versions = writeAll.get();
+            assertThat(versions).doesNotHaveDuplicates().doesNotContain("");
+            client.put(record, "last");
+            assertThat(writeAll.get()).isEqualTo(versions);
+            assertThat(client.put(record, "v0", "If-Match", "\"1\", \"2\"", KEY, "k0")
+                            .summary())
+                    .isEqualTo("422 key_reused");
+            assertThat(client.get(record).summary()).isEqualTo("200 last");
+        }
+    }
+
+    @Test
+    void H10_aTagStandsForTheSameBytesInEveryAnswer_andAReadObeysConditions() {
+        String record = "record?key=long";
+        String value = "x".repeat(10_000);
+        String tag = api.put(record, value).header("ETag");
+        Reply read = api.call("GET", record, "", "Accept-Encoding", "gzip", "If-Match", "*", "If-None-Match", "\"1\"");
+        assertThat(read.header("ETag")).isEqualTo(tag);
+        assertThat(read.http().body()).isEqualTo(value);
+        for (String known : List.of(tag, "W/" + tag, "\"1\", " + tag, "*")) {
+            Reply unchanged = api.call("GET", record, "", "If-None-Match", known);
+            assertThat(unchanged.summary()).isEqualTo("304");
+            assertThat(unchanged.header("ETag")).isEqualTo(tag);
+            assertThat(unchanged.header("Content-Length")).isIn("", "10000");
+        }
+        assertThat(api.call("GET", record, "", "If-Match", "\"1\"").summary()).isEqualTo("412 version_mismatch");
     }
 
     @Test
@@ -149,7 +215,7 @@ class RecordApiE2eTest {
                                 api.put(record + "&ttl_seconds=5", ""),
                                 api.put(record + "&ttl=0", ""),
                                 api.put(record + "&ttl=5s", ""),
-                                api.put(record, "", "If-Match", "*"),
+                                api.put(record, "", "If-Match", "*, \"1\""),
                                 api.put(record, "", "If-Match", "\"1\"", "If-None-Match", "*"),
                                 api.delete(record, "If-None-Match", "*"),
                                 api.put(record, "", "Claviger-Fence", "a"),

@@ -157,7 +157,8 @@ final class LockApi {
         int permits = fields.count("permits", capacity);
         Optional<String> mode = fields.choice("mode", "read", "write");
         if (mode.isPresent()) {
-            if (fields.has("capacity") || fields.has("permits")) {
+            // Generated clients send the defaults of the fields that their caller has left out.
+            if (capacity != 1) {
                 throw Problem.INVALID_VALUE.in(
                         "mode",
                         "mode is for readers and writers, and capacity and permits are for semaphores. Omit one");

@@ -40,7 +40,7 @@ final class Outcomes {
         } else if (outcome instanceof Outcome.Found found) {
             send(found.record(), context);
         } else if (outcome instanceof Outcome.Written written) {
-            noContent(context.header(ETAG, tag(written.version())));
+            noContent(context.header(ETAG, EntityTags.of(written.version())));
         } else if (outcome instanceof Outcome.Mismatch mismatch) {
             mismatch(mismatch.version()).answer(context);
         } else if (outcome == Outcome.Plain.DONE) {
@@ -88,13 +88,29 @@ final class Outcomes {
     }
 
     private static void send(RecordView record, Context context) {
+        long version = record.version();
+        if (EntityTags.in(context, "If-Match")
+                .filter(tags -> !tags.matches(version))
+                .isPresent()) {
+            mismatch(version).answer(context);
+            return;
+        }
         if (record.leftNanos() != Long.MAX_VALUE) {
             context.header("Claviger-TTL", seconds(record.leftNanos()).toString());
         }
-        context.header(ETAG, tag(record.version()))
-                .header("X-Content-Type-Options", "nosniff")
+        byte[] value = record.value().toArray();
+        context.header(ETAG, EntityTags.of(version)).res().setContentLength(value.length);
+        if (EntityTags.in(context, "If-None-Match")
+                .filter(tags -> tags.matches(version))
+                .isPresent()) {
+            context.status(304).res().setContentType(null);
+            return;
+        }
+        // A compressed value would need another strong tag (RFC 9110, 8.8.3.3), but clients read the version from it.
+        context.disableCompression();
+        context.header("X-Content-Type-Options", "nosniff")
                 .contentType("application/octet-stream")
-                .result(record.value().toArray());
+                .result(value);
     }
 
     private static Answer mismatch(long version) {
@@ -173,10 +189,6 @@ final class Outcomes {
         }
         body.add("cycle", waits);
         return Problem.DEADLOCK.answer(body);
-    }
-
-    private static String tag(long version) {
-        return "\"" + version + "\"";
     }
 
     /** Returns seconds, rounded down to milliseconds, without needless zeros. */

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpHeader;
@@ -45,12 +44,7 @@ final class RecordApi {
             Pattern.compile("(?i)(x[-_])?(claviger.*|if[-_]?(none[-_]?)?match|if-unmodified-since|etag|idempotency.*)"
                     + "|content-(range|encoding)");
 
-    private static final String NUMBER = "[1-9][0-9]{0,15}";
-
-    /** A proxy that compresses makes a tag weak, and shells drop its quotes. The version is exact in any case. */
-    private static final Pattern TAG = Pattern.compile("(?:W/(?=\"))?(\"?)(" + NUMBER + ")\\1");
-
-    private static final Pattern TOKEN = Pattern.compile(NUMBER);
+    private static final Pattern TOKEN = Pattern.compile("[1-9][0-9]{0,15}");
     private static final Pattern KEY = Pattern.compile("[ -~]{1,255}");
     private static final long MAX_TTL_SECONDS = TimeUnit.NANOSECONDS.toSeconds(Limits.MAX_LEASE_NANOS);
 
@@ -81,9 +75,9 @@ final class RecordApi {
         if (ttlNanos == 0 && query.has("ttl")) {
             throw Problem.INVALID_VALUE.in("ttl", "ttl must be above 0. Omit it for a record that never expires");
         }
-        long expected = expected(context);
+        long expected = Command.ANY_VERSION;
         if (header(context, IF_NONE_MATCH).isPresent()) {
-            if (!header(context, IF_NONE_MATCH).equals(Optional.of("*")) || expected != Command.ANY_VERSION) {
+            if (!header(context, IF_NONE_MATCH).equals(Optional.of("*")) || context.header(IF_MATCH) != null) {
                 throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "If-None-Match must be *, and excludes If-Match");
             }
             expected = Command.ABSENT;
@@ -98,20 +92,23 @@ final class RecordApi {
         if (header(context, IF_NONE_MATCH).isPresent()) {
             throw Problem.INVALID_VALUE.in(IF_NONE_MATCH, "a deletion takes no If-None-Match. Use If-Match");
         }
-        return write(context, from, new RecordWrite(key, Optional.empty(), 0, expected(context), guard(context)));
+        return write(context, from, new RecordWrite(key, Optional.empty(), 0, Command.ANY_VERSION, guard(context)));
     }
 
     private CompletableFuture<Outcome> write(Context context, Requester from, RecordWrite write) {
         Call.jetty(context).getHeaders().forEach(RecordApi::refuseIfIgnored);
         Optional<String> key = header(context, IDEMPOTENCY_KEY);
-        if (key.isEmpty()) {
-            return records.write(from, write);
-        }
-        if (!KEY.matcher(key.get()).matches()) {
+        if (key.isPresent() && !KEY.matcher(key.get()).matches()) {
             throw Problem.INVALID_VALUE.in(
                     IDEMPOTENCY_KEY, "Idempotency-Key must have 1 to 255 printable ASCII characters, such as a UUID");
         }
-        return records.writeOnce(from, write, key.get());
+        if (context.header(IF_MATCH) == null) {
+            return key.isEmpty() ? records.write(from, write) : records.writeOnce(from, write, key.get());
+        }
+        EntityTags tags = EntityTags.in(context, IF_MATCH)
+                .orElseThrow(() -> Problem.INVALID_VALUE.in(
+                        IF_MATCH, "If-Match must be *, or ETags of the record, such as \"42\""));
+        return new ConditionalWrite(records, from, write, tags, key).run();
     }
 
     /** HTTP ignores unknown headers. But a write with a misspelt guard or condition would take effect without it. */
@@ -131,14 +128,6 @@ final class RecordApi {
 
     private static String key(Fields query) {
         return query.required("key", Limits.MAX_RECORD_KEY_LENGTH);
-    }
-
-    private static long expected(Context context) {
-        Optional<Matcher> tag = header(context, IF_MATCH).map(TAG::matcher);
-        if (tag.isPresent() && !tag.get().matches()) {
-            throw Problem.INVALID_VALUE.in(IF_MATCH, "If-Match must be one ETag of the record, such as \"42\"");
-        }
-        return tag.map(found -> Long.parseLong(found.group(2))).orElse(Command.ANY_VERSION);
     }
 
     private static Optional<Guard> guard(Context context) {
