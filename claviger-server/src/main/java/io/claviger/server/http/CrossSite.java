@@ -31,6 +31,7 @@ final class CrossSite {
     /**
      * Returns why the request is refused; empty if it is allowed.
      *
+     * @param local the address that the client has connected to; null if it is unknown
      * @param secret whether even the answer to a GET is not for pages of others. Browsers name no origin in a GET
      */
     Optional<Refusal> refusal(HttpServletRequest request, @Nullable SocketAddress local, boolean secret) {
@@ -39,13 +40,35 @@ final class CrossSite {
         boolean changes = origin != null
                 && !request.getMethod().equals("GET")
                 && !request.getMethod().equals("HEAD");
-        if (changes && (host == null || !isOf(origin, host))) {
+        if (changes && !isSameOrigin(request, origin, host)) {
             return Optional.of(Refusal.FOREIGN_ORIGIN);
         }
-        if ((changes || secret) && !passwordAsked && isLoopback(local) && (host == null || !isLoopbackName(host))) {
+        // Behind a proxy that replaces the host, only the origin has the name of the page.
+        if ((changes || secret)
+                && !passwordAsked
+                && isLoopback(local)
+                && (host == null
+                        || !isLoopbackName(host)
+                        || (changes && !isLoopbackName(origin.replaceFirst("^https?://", ""))))) {
             return Optional.of(Refusal.FOREIGN_HOST);
         }
         return Optional.empty();
+    }
+
+    /** Returns whether a request has the header that the console adds. */
+    static boolean isOfConsole(HttpServletRequest request) {
+        return "claviger-console".equals(request.getHeader("X-Requested-With"));
+    }
+
+    /**
+     * A proxy may replace the host. Then the browser's own verdict counts, which it sends only over HTTPS and to loopback.
+     * Otherwise the console's header counts: a page of another origin can add it only after a preflight request, which
+     * this server never approves.
+     */
+    private static boolean isSameOrigin(HttpServletRequest request, String origin, @Nullable String host) {
+        String verdict = request.getHeader("Sec-Fetch-Site");
+        return (host != null && isOf(origin, host))
+                || (verdict == null ? isOfConsole(request) : verdict.equals("same-origin"));
     }
 
     private static boolean isOf(String origin, String host) {

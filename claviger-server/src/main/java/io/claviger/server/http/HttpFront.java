@@ -153,7 +153,7 @@ public final class HttpFront implements Front {
         javalin.jsonMapper(new JsonMapper() {});
         javalin.jetty.threadPool = threads.pool();
         javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors(routes)));
-        new RequestFilter(routes, guard).register(javalin.routes);
+        new RequestFilter(routes, guard, config.security().trustedProxies()).register(javalin.routes);
         javalin.routes.before(this::refuseWithoutLeader);
         new UnreadAnswers(guard.backlog()).register(javalin.routes);
         routes.register(javalin.routes);

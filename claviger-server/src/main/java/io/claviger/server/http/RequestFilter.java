@@ -8,14 +8,18 @@ import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.RelayedClients;
+import io.claviger.server.security.TrustedProxies;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,12 +32,17 @@ import org.slf4j.LoggerFactory;
 final class RequestFilter {
     private static final Logger log = LoggerFactory.getLogger(RequestFilter.class);
 
+    /** The attribute of a connection with the client that has last proved its identity on it. */
+    private static final String PROVED_BY = "claviger.provedBy";
+
     private final Routes routes;
+    private final TrustedProxies proxies;
     private final Optional<PasswordCheck> password;
     private final CrossSite crossSite;
     private final boolean identities;
 
-    RequestFilter(Routes routes, Guard guard) {
+    RequestFilter(Routes routes, Guard guard, TrustedProxies proxies) {
+        this.proxies = proxies;
         this.routes = routes;
         this.password = guard.password();
         this.identities = guard.access().isPresent();
@@ -50,9 +59,14 @@ final class RequestFilter {
     private void begin(Context context) {
         Routes.Target target = routes.find(context.path());
         ConnectionMetaData connection = connection(context);
-        new Call(target.api(), target.access(), peer(connection), HttpConnections.placeOf(connection))
-                .attachTo(context);
+        InetAddress client = forwarded(context).orElseGet(() -> peer(connection));
+        new Call(target.api(), target.access(), client, HttpConnections.placeOf(connection)).attachTo(context);
         target.api().headers().forEach(context::header);
+    }
+
+    private Optional<InetAddress> forwarded(Context context) {
+        List<String> lines = Call.jetty(context).getHeaders().getValuesList(HttpHeader.X_FORWARDED_FOR);
+        return lines.isEmpty() ? Optional.empty() : proxies.clientBehind(peer(connection(context)), lines);
     }
 
     /** Returns the address that has connected to this node, or to the node that relays the connection. */
@@ -73,9 +87,10 @@ final class RequestFilter {
     }
 
     private void checkSite(Context context) {
-        crossSite
-                .refusal(context.req(), connection(context).getLocalSocketAddress(), isPrivate(context))
-                .ifPresent(reason -> refuse(context, reason));
+        // A trusted proxy publishes a listener on loopback under names of its own.
+        SocketAddress local =
+                forwarded(context).isPresent() ? null : connection(context).getLocalSocketAddress();
+        crossSite.refusal(context.req(), local, isPrivate(context)).ifPresent(reason -> refuse(context, reason));
     }
 
     private void checkPassword(Context context) {
@@ -100,7 +115,10 @@ final class RequestFilter {
             return;
         }
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
-        check.recognize(Call.of(context).place(), attempt)
+        // A proxy may give the connection to another client, which must not guess without a delay.
+        Call call = Call.of(context);
+        check.recognize(call.place(), attempt)
+                .filter(caller -> call.client().equals(connection(context).getAttribute(PROVED_BY)))
                 .ifPresentOrElse(caller -> accept(context, caller), () -> judge(context, check, attempt));
     }
 
@@ -125,14 +143,22 @@ final class RequestFilter {
     private static void accept(Context context, Caller caller) {
         Call.of(context).place().identified(caller);
         Call.of(context).identified(caller);
+        connection(context).setAttribute(PROVED_BY, Call.of(context).client());
     }
 
     private static void refuseUnauthorized(Context context) {
-        // The console has its own form for the password. A challenge would make the browser show another.
+        refuse(context.header("WWW-Authenticate", challenge(context)), Refusal.UNAUTHORIZED);
+    }
+
+    /** Many clients send their password only after a challenge (H9). */
+    private static String challenge(Context context) {
         if (!isPrivate(context)) {
-            context.header("WWW-Authenticate", "Basic realm=\"Restricted\"");
+            return "Basic realm=\"Restricted\"";
         }
-        refuse(context, Refusal.UNAUTHORIZED);
+        // The console has its own form for the password. The scheme Basic would make the browser show another.
+        return CrossSite.isOfConsole(context.req())
+                ? "Bearer realm=\"Restricted\""
+                : "Basic realm=\"Restricted\", charset=\"UTF-8\"";
     }
 
     private static void refuse(Context context, Refusal reason) {

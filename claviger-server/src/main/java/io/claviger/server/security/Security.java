@@ -28,6 +28,7 @@ public final class Security {
     private final @Nullable Password password;
     private final @Nullable Path passwordFile;
     private final @Nullable Path accessFile;
+    private final TrustedProxies proxies;
 
     private Security(Builder builder) {
         Path certificate = builder.certificate;
@@ -38,6 +39,7 @@ public final class Security {
         this.password = builder.password;
         this.passwordFile = builder.passwordFile;
         this.accessFile = builder.accessFile;
+        this.proxies = builder.proxies;
     }
 
     /** Returns the settings without TLS and without a password. */
@@ -63,6 +65,11 @@ public final class Security {
     /** Returns the file with the identities and their roles; empty if every accepted client may do everything. */
     public Optional<Path> accessFile() {
         return Optional.ofNullable(accessFile);
+    }
+
+    /** Returns the proxies that may name the client of an HTTP request. */
+    public TrustedProxies trustedProxies() {
+        return proxies;
     }
 
     /** Returns whether the server has a shared password. */
@@ -119,6 +126,7 @@ public final class Security {
         private @Nullable Password password;
         private @Nullable Path passwordFile;
         private @Nullable Path accessFile;
+        private TrustedProxies proxies = TrustedProxies.NONE;
 
         private Builder() {}
 
@@ -183,6 +191,12 @@ public final class Security {
          */
         public Builder accessFile(Path file) {
             this.accessFile = file;
+            return this;
+        }
+
+        /** Sets the proxies that may name the client of an HTTP request. By default, there are none. */
+        public Builder trustedProxies(TrustedProxies trusted) {
+            this.proxies = trusted;
             return this;
         }
 

@@ -86,7 +86,8 @@ export function search(text) {
 
 // ---------- The password, which the tabs of this browser share until the last one closes
 
-const PASSWORD = 'password';
+// A proxy may serve the consoles of several servers under one origin.
+const PASSWORD = 'password ' + location.pathname;
 const SIGNED_OUT = false;
 const tabs = new BroadcastChannel(PASSWORD);
 const known = () => sessionStorage.getItem(PASSWORD);
@@ -135,7 +136,7 @@ function refused({status, identities}) {
   update();
 }
 
-// ---------- Requests
+// ---------- Requests. Their URLs are relative, because a proxy may serve this page under a prefix
 
 function authorization() {
   const bytes = new TextEncoder().encode(':' + known());
@@ -145,15 +146,19 @@ function authorization() {
 /** Asks the server. The error of a refused request has its status; without one, no answer came. */
 export async function ask(path, options = {}) {
   const signal = AbortSignal.timeout(PATIENCE);
-  const response = await fetch('/api/v1/' + path, {headers: authorization(), signal, ...options});
-  const body = await response.json();
+  // With this header, the server knows its own page behind a proxy, and lets the browser show no dialog for a password.
+  const headers = {'X-Requested-With': 'claviger-console', ...authorization()};
+  const response = await fetch('api/v1/' + path, {headers, signal, ...options});
+  const body = await response.json().catch(() => {
+    throw new Error(`no answer of the server (status ${response.status})`);
+  });
   if (response.ok) return body;
   const message = body.error || body.message || `status ${response.status}`;
   throw Object.assign(new Error(message), {status: response.status, nodes: body.nodes, identities: body.identities});
 }
 
 /** Asks whether the server is full. The request of the view reports a lost connection, so a failure here changes nothing. */
-const shortage = () => fetch('/health/serving', {signal: AbortSignal.timeout(PATIENCE), cache: 'no-store'})
+const shortage = () => fetch('health/serving', {signal: AbortSignal.timeout(PATIENCE), cache: 'no-store'})
   .then(response => response.json()).then(health => health.full ? health.message : '', () => state.full);
 
 /** Takes the caller's current roles. If they have changed, the page keeps nothing that the previous ones allowed. */

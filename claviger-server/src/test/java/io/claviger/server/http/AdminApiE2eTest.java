@@ -303,8 +303,13 @@ class AdminApiE2eTest {
         HttpResponse<String> refused = send("GET", "/api/v1/locks");
         assertThat(refused.statusCode()).isEqualTo(401);
         assertThat(refused.headers().firstValue("WWW-Authenticate"))
+                .hasValue("Basic realm=\"Restricted\", charset=\"UTF-8\"");
+        assertThat(server.client()
+                        .send("GET", "/api/v1/locks", "", "X-Requested-With", "claviger-console")
+                        .headers()
+                        .allValues("WWW-Authenticate"))
                 .as("the console asks for the password, not the browser")
-                .isEmpty();
+                .containsExactly("Bearer realm=\"Restricted\"");
         assertThat(send("GET", "/metrics").statusCode()).isEqualTo(401);
         assertThat(withPassword("wrong").statusCode()).isEqualTo(401);
         HttpResponse<String> events = withPassword("right");

@@ -55,7 +55,8 @@ public final class RequestsApi implements Api {
             case TOO_MANY_CONNECTIONS -> Problem.OVERLOADED.answer(Refusals.MESSAGE);
             case FOREIGN_ORIGIN, FOREIGN_HOST ->
                 Problem.CROSS_SITE.answer("the call may come from a page of another site. Send no header Origin,"
-                        + " and use the host name localhost or set a password");
+                        + " and use the host name localhost or set a password."
+                        + " A proxy needs no password if it is a --trusted-proxy and sends X-Forwarded-For");
             case UNAUTHORIZED -> Problem.UNAUTHORIZED.answer("the password is missing or wrong");
             case TOO_MANY_ATTEMPTS -> Problem.TOO_MANY_ATTEMPTS.answer("too many wrong passwords. Try again later");
             case UNKNOWN_PATH -> Problem.UNKNOWN_PATH.answer("unknown path. See /openapi.json");

@@ -22,7 +22,8 @@ public enum Refusal {
             case FOREIGN_ORIGIN -> Answer.error(403, "requests of pages of another origin are refused");
             case FOREIGN_HOST ->
                 Answer.error(
-                        403, "requests of pages are refused under names other than localhost unless a password is set");
+                        403,
+                        "requests of pages are refused under names other than localhost unless a password is set, or a --trusted-proxy sends X-Forwarded-For");
             case UNAUTHORIZED -> new Answer(401, "", "");
             case TOO_MANY_ATTEMPTS -> Answer.error(429, "too many attempts, try again later");
             case UNKNOWN_PATH -> Answer.status(404, 5, "Not Found");

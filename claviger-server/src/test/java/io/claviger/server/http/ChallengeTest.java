@@ -1,0 +1,47 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.ServerConfig;
+import io.claviger.server.security.Security;
+import java.net.Authenticator;
+import java.net.PasswordAuthentication;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import org.junit.jupiter.api.Test;
+
+/** Uses the JDK's client, which sends a password only after a challenge. */
+class ChallengeTest {
+    private static final String PASSWORD = "Schlüssel";
+
+    @Test
+    void H9_eachApiAsksForThePassword() throws Exception {
+        Authenticator passwords = new Authenticator() {
+            @Override
+            protected PasswordAuthentication getPasswordAuthentication() {
+                return new PasswordAuthentication("any", PASSWORD.toCharArray());
+            }
+        };
+        String[][] calls = {
+            {"PUT", "/api/v1/" + ApiClient.newRequest(), "{\"name\":\"a\"}"},
+            {"PUT", "/api/v1/record?key=a", "value"},
+            {"GET", "/api/v1/locks", ""},
+            {"GET", "/metrics", ""}
+        };
+        Security security = Security.builder().password(PASSWORD).build();
+        try (RestServer server = RestServer.withConsole(ServerConfig.builder().security(security))) {
+            for (String[] call : calls) {
+                HttpClient fresh =
+                        HttpClient.newBuilder().authenticator(passwords).build();
+                HttpRequest request = HttpRequest.newBuilder(server.uri().resolve(call[1]))
+                        .method(call[0], HttpRequest.BodyPublishers.ofString(call[2]))
+                        .build();
+                assertThat(fresh.send(request, HttpResponse.BodyHandlers.discarding())
+                                .statusCode())
+                        .as(call[1])
+                        .isIn(200, 204);
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.claviger.server.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.ServerConfig;
+import io.claviger.server.security.Security;
+import io.claviger.server.security.TrustedProxies;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.ToIntFunction;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Sends the headers of proxies. The tests of the Python package and of the console use real ones. */
+class ForwardedClientsTest {
+    private static final String FOR = "X-Forwarded-For";
+
+    private static RestServer trusting(String proxies, Security.Builder security) {
+        return RestServer.withConsole(ServerConfig.builder()
+                .security(security.trustedProxies(TrustedProxies.parse(proxies)).build()));
+    }
+
+    private static int status(RawHttp connection, String request, String... headers) {
+        return connection
+                .send(request + " HTTP/1.1\r\n" + String.join("\r\n", headers) + "\r\nContent-Length: 0\r\n\r\n")
+                .reply()
+                .status();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 127.0.0.1", "10.0.0.0/8, 127.0.0.1", "localhost, 192.0.2.7"})
+    void H8_theHistoryHasTheAddressThatATrustedProxyNames(String proxies, String shown) {
+        try (RestServer server = trusting(proxies, Security.builder())) {
+            ApiClient api = new ApiClient(
+                    server.uri(), FOR, "192.0.2.1, 192.0.2.7", "Forwarded", "for=192.0.2.2", "X-Real-IP", "192.0.2.3");
+            String request = ApiClient.newRequest();
+            long token = api.put(request, "{'name':'a'}").token();
+            api.call("POST", "unlock?name=a&token=" + token, "");
+            api.delete(request);
+            RestServer.await(() -> api.get("events").http().body().contains("the console at "), "the revocation");
+            assertThat(api.get("events").http().body()).contains("HTTP client at " + shown, "the console at " + shown);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void H8_wrongPasswordsCountForTheirClient_alsoOnTheConnectionOfAnother() {
+        try (RestServer server = trusting("localhost", Security.builder().password("right"));
+                RawHttp shared = server.raw()) {
+            ApiClient typo = new ApiClient(server.uri(), FOR, "192.0.2.1", "Authorization", "Bearer wrong");
+            ToIntFunction<String> rightFrom = client -> status(
+                    shared, "GET /api/v1/identity", "Host: a", "Authorization: Bearer right", FOR + ": " + client);
+            for (int i = 0; i < 3; i++) {
+                assertThat(typo.get("identity").status()).isEqualTo(401);
+            }
+            assertThat(rightFrom.applyAsInt("192.0.2.2")).isEqualTo(200);
+            long sent = System.nanoTime();
+            assertThat(rightFrom.applyAsInt("192.0.2.1")).isEqualTo(200);
+            assertThat(Duration.ofNanos(System.nanoTime() - sent)).isGreaterThanOrEqualTo(Duration.ofMillis(400));
+            ApiClient admin = new ApiClient(server.uri(), "Authorization", "Bearer right");
+            assertThat(admin.get("events").http().body()).contains("192.0.2.1").doesNotContain("127.0.0.1");
+        }
+    }
+
+    @Test
+    void H7_behindAProxyThatReplacesTheHost_onlyTheOwnPageChangesAnything() {
+        String console = "X-Requested-With: claviger-console";
+        String named = "Origin: http://locks.example";
+        String local = "Origin: http://localhost:8080";
+        String client = FOR + ": 192.0.2.7";
+        try (RestServer server = trusting("localhost", Security.builder());
+                RawHttp proxy = server.raw()) {
+            ToIntFunction<List<String>> unlock = headers -> status(
+                    proxy, "POST /api/v1/unlock?name=a&token=1", "Host: 127.0.0.1:1", String.join("\r\n", headers));
+            assertThat(List.of(
+                            List.of(local, console),
+                            List.of(local, "Sec-Fetch-Site: same-origin"),
+                            List.of(named, console, client)))
+                    .allMatch(headers -> unlock.applyAsInt(headers) == 200);
+            assertThat(List.of(
+                            List.of(local),
+                            List.of(local, console, "Sec-Fetch-Site: same-site"),
+                            List.of(named, client),
+                            List.of(named, console),
+                            List.of(named, "Sec-Fetch-Site: same-origin")))
+                    .allMatch(headers -> unlock.applyAsInt(headers) == 403);
+            assertThat(status(proxy, "OPTIONS /api/v1/unlock", "Host: localhost", named, client))
+                    .isEqualTo(403);
+            assertThat(status(proxy, "GET /api/v1/locks", "Host: locks.example"))
+                    .isEqualTo(403);
+            assertThat(status(proxy, "GET /api/v1/locks", "Host: locks.example", client))
+                    .isEqualTo(200);
+        }
+    }
+}
