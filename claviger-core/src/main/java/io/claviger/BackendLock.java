@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.LockPart;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.GrantFuture;
@@ -47,7 +48,7 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
     @Override
     public ReentrantDistributedLock asReentrantLock() {
         return new ReentrantDistributedLock(
-                this, ReportingBackend.unwrap(backend), new ReentrantDistributedLock.Mode(permits, capacity));
+                this, new LockPart(ReportingBackend.unwrap(backend), name(), permits, capacity, options));
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.claviger;
 
+import io.claviger.internal.ThreadHold;
+import io.claviger.internal.ThreadHolds;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Optional;
 
 /**
  * The leases under which the current thread runs a task. Guards of storage read their fencing tokens here, so the code
@@ -19,15 +21,26 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * <p>Other threads that the task starts or uses do not see its leases.
  */
 public final class CurrentLeases {
-    private static final ThreadLocal<List<Current>> LEASES = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+    private static final class WhileValid extends ThreadHold {
+        WhileValid(Lease lease) {
+            super(lease, Optional.empty());
+        }
 
-    private record Current(Lease lease, boolean onlyWhileValid) {}
+        @Override
+        public boolean hasTimeToLive() {
+            return true;
+        }
+    }
 
     private CurrentLeases() {}
 
     /** Returns the leases of the current thread, the first acquired first. The result does not change later. */
     public static List<Lease> get() {
-        return withoutEnded().stream().map(Current::lease).distinct().toList();
+        removeEnded();
+        return ThreadHolds.find(ThreadHold.class, ThreadHold::isCurrent).stream()
+                .map(ThreadHold::lease)
+                .distinct()
+                .toList();
     }
 
     /**
@@ -51,7 +64,7 @@ public final class CurrentLeases {
      * @return removes the lease again. Run it once, in any thread
      */
     public static Runnable add(Lease lease) {
-        return add(new Current(lease, false));
+        return add(new ThreadHold(lease, Optional.empty()));
     }
 
     /**
@@ -59,21 +72,16 @@ public final class CurrentLeases {
      * to expire. Guards of storage do not protect the writes that follow the end.
      */
     public static Runnable addWhileValid(Lease lease) {
-        return add(new Current(lease, true));
+        removeEnded();
+        return add(new WhileValid(lease));
     }
 
-    private static Runnable add(Current lease) {
-        List<Current> leases = lease.onlyWhileValid ? withoutEnded() : LEASES.get();
-        leases.add(lease);
-        return () -> leases.remove(lease);
+    private static Runnable add(ThreadHold hold) {
+        hold.add();
+        return hold::remove;
     }
 
-    private static List<Current> withoutEnded() {
-        List<Current> leases = LEASES.get();
-        // Not removeIf, which holds the list's monitor: a lease that finds its end calls listeners.
-        leases.removeAll(leases.stream()
-                .filter(current -> current.onlyWhileValid && !current.lease.isValid())
-                .toList());
-        return leases;
+    private static void removeEnded() {
+        ThreadHolds.find(WhileValid.class, ThreadHold::hasExpired).forEach(ThreadHold::remove);
     }
 }

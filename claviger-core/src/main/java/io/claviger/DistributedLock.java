@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.LockPart;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -32,6 +33,8 @@ public interface DistributedLock {
      *     another capacity; nothing is held
      * @throws UnavailableException if no server could be reached; nothing is held
      * @throws IndeterminateException if no response came. If the lock was granted, that grant ends by itself
+     * @throws IllegalStateException if the call would wait forever for permits that this thread holds through a
+     *     reentrant form, {@code runLocked} or a run-once job (SPEC R4); nothing was requested
      */
     Lease acquire() throws InterruptedException;
 
@@ -89,9 +92,10 @@ public interface DistributedLock {
     /**
      * Returns a view of this lock as a {@link Lock} that belongs to a thread, and that this thread can lock again.
      *
-     * <p>With the default implementation, only the views of this object share their counts.
+     * <p>With the default implementation, only the views of this object share their counts. A wrapper should
+     * return the view of the lock behind it: it then counts as that lock for all nested calls.
      */
     default ReentrantDistributedLock asReentrantLock() {
-        return new ReentrantDistributedLock(this, this, new ReentrantDistributedLock.Mode(1, 1));
+        return new ReentrantDistributedLock(this, new LockPart(this, name(), 1, 1, LockOptions.DEFAULT));
     }
 }

@@ -1,6 +1,7 @@
 package io.claviger;
 
 import io.claviger.election.LeaderElection;
+import io.claviger.internal.ThreadHolds;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Occurrence;
@@ -177,6 +178,7 @@ public interface LockClient extends AutoCloseable {
      * @throws LeaseLostException if the lock was lost while the task ran. If the task ended with the resulting
      *     {@code InterruptedException}, that exception is suppressed. If it ended with another exception, that one is
      *     thrown instead
+     * @throws IllegalStateException if this thread would wait for itself; see {@link DistributedLock#acquire()}
      * @throws E the exception of the task
      */
     default <E extends Exception> void runLocked(String name, LockedTask<E> task) throws InterruptedException, E {
@@ -187,7 +189,7 @@ public interface LockClient extends AutoCloseable {
     default <E extends Exception> void runLocked(DistributedLock lock, LockedTask<E> task)
             throws InterruptedException, E {
         try (Lease lease = lock.acquire()) {
-            LockedRun.run(lease, task);
+            LockedRun.run(lease, ThreadHolds.holding(lock, task));
         }
     }
 
@@ -204,7 +206,7 @@ public interface LockClient extends AutoCloseable {
     default <T, E extends Exception> T callLocked(DistributedLock lock, LockedCall<T, E> task)
             throws InterruptedException, E {
         try (Lease lease = lock.acquire()) {
-            return LockedRun.call(lease, task);
+            return LockedRun.call(lease, held -> ThreadHolds.call(lock, held, task));
         }
     }
 
@@ -217,7 +219,7 @@ public interface LockClient extends AutoCloseable {
      * @throws E the exception of the task
      */
     default <E extends Exception> boolean tryRunLocked(DistributedLock lock, LockedTask<E> task) throws E {
-        return LockedRun.runIfGranted(lock.tryAcquire(), task);
+        return LockedRun.runIfGranted(lock.tryAcquire(), ThreadHolds.holding(lock, task));
     }
 
     /**
@@ -228,7 +230,7 @@ public interface LockClient extends AutoCloseable {
      */
     default <E extends Exception> boolean tryRunLocked(DistributedLock lock, Duration wait, LockedTask<E> task)
             throws InterruptedException, E {
-        return LockedRun.runIfGranted(lock.acquire(wait), task);
+        return LockedRun.runIfGranted(lock.acquire(wait), ThreadHolds.holding(lock, task));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.ThreadHolds;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,8 +77,10 @@ public final class MultiLock {
      * @throws InterruptedException if the thread is interrupted; nothing is held
      * @throws RejectedException if one of the locks can never be granted; nothing is held
      * @throws LeaseLostException if one of the leases was lost during the wait for another lock; nothing is held
+     * @throws IllegalStateException if this thread would wait for itself; see {@link DistributedLock#acquire()}
      */
     public MultiLease acquire() throws InterruptedException {
+        locks.forEach(ThreadHolds::checkWait);
         List<Lease> held = new ArrayList<>();
         try {
             for (DistributedLock lock : locks) {

@@ -2,6 +2,7 @@ package io.claviger;
 
 import io.claviger.engine.Limits;
 import io.claviger.internal.DerivedNames;
+import io.claviger.internal.LockPart;
 import io.claviger.kv.KeyValueStore;
 import java.time.Duration;
 import java.util.Collection;
@@ -61,6 +62,13 @@ public final class Pool {
             @Override
             CompletableFuture<Optional<Lease>> request(Optional<Duration> wait) {
                 return new PoolAcquisition(client, name, items(), options, wait).start();
+            }
+
+            @Override
+            public ReentrantDistributedLock asReentrantLock() {
+                return LockPart.of(client.semaphore(name, items().size(), options))
+                        .map(permit -> new ReentrantDistributedLock(this, permit.inPool(this)))
+                        .orElseGet(super::asReentrantLock);
             }
         };
     }

@@ -1,20 +1,20 @@
 package io.claviger;
 
+import io.claviger.internal.LockPart;
+import io.claviger.internal.SharedLease;
+import io.claviger.internal.ThreadHold;
+import io.claviger.internal.ThreadHolds;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.LockedRun;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link DistributedLock} as a {@link Lock} that belongs to a thread, like {@code ReentrantLock} (SPEC R1, R2). The
+ * A {@link DistributedLock} as a {@link Lock} that belongs to a thread, like {@code ReentrantLock} (SPEC R1 to R3). The
  * first {@code lock()} of a thread acquires a lease, further ones only count, and the last {@code unlock()} releases it.
  * Example:
  *
@@ -32,29 +32,35 @@ import org.jspecify.annotations.Nullable;
  * also take the read lock, and stays the writer until it has unlocked both. A reader that asks for the write lock would
  * wait for itself, so it gets an {@link IllegalStateException}.
  *
+ * <p>The thread also shares the lease with Spring's {@code @Locked} and lock registry, in any order. The last of them to
+ * end releases it. The counts and {@code unlock()} cover only the calls of views.
+ *
  * <p>After a loss, each further {@code lock()} of the thread and its last {@code unlock()} throw a
  * {@link LeaseLostException}. The lease is one of the thread's {@link CurrentLeases}. Thread-safe.
  */
 public final class ReentrantDistributedLock implements Lock {
-    private static final ThreadLocal<Map<Key, Hold>> HOLDS = new ThreadLocal<>();
+    static {
+        LockPart.readViewsWith(view -> view.part);
+    }
 
-    /** @param scope the object within which views share their counts */
-    private record Key(Object scope, String name) {}
+    /** A {@code lock()} that is not unlocked yet. It has one share of the lease. */
+    private static final class Entry extends ThreadHold {
+        private final SharedLease shared;
+        private final LockPart wanted;
 
-    /** The part of a name that a view takes. */
-    record Mode(int permits, int capacity) {}
-
-    /** @param entries the mode of each {@code lock()} that is not unlocked yet */
-    private record Hold(Lease lease, Mode mode, Runnable leave, List<Mode> entries) {}
+        Entry(SharedLease shared, LockPart wanted) {
+            super(shared);
+            this.shared = shared;
+            this.wanted = wanted;
+        }
+    }
 
     private final DistributedLock lock;
-    private final Key key;
-    private final Mode mode;
+    private final LockPart part;
 
-    ReentrantDistributedLock(DistributedLock lock, Object scope, Mode mode) {
+    ReentrantDistributedLock(DistributedLock lock, LockPart part) {
         this.lock = lock;
-        this.key = new Key(scope, lock.name());
-        this.mode = mode;
+        this.part = part;
     }
 
     @Override
@@ -99,27 +105,18 @@ public final class ReentrantDistributedLock implements Lock {
      */
     @Override
     public void unlock() {
-        Hold hold = hold();
-        int entry = hold == null ? -1 : hold.entries.lastIndexOf(mode);
-        if (hold == null || entry < 0) {
-            throw notHeld();
-        }
-        hold.entries.remove(entry);
-        if (hold.entries.isEmpty()) {
-            Map<Key, Hold> holds = HOLDS.get();
-            holds.remove(key);
-            if (holds.isEmpty()) {
-                HOLDS.remove();
-            }
-            hold.leave.run();
-            hold.lease.release();
+        Entry entry = newestEntry();
+        entry.remove();
+        if (entry.shared.leave()) {
+            entry.lease().release();
+        } else if (!entry.lease().isValid() && entriesOfLock().isEmpty()) {
+            LockedRun.throwIfLost(entry.lease());
         }
     }
 
     /** Returns how often this thread has locked and not unlocked, even if the lease is lost. */
     public int getHoldCount() {
-        Hold hold = hold();
-        return hold == null ? 0 : Collections.frequency(hold.entries, mode);
+        return entries().size();
     }
 
     /** Returns whether this thread has locked, and its lease is still valid. */
@@ -133,11 +130,7 @@ public final class ReentrantDistributedLock implements Lock {
      * @throws IllegalMonitorStateException if this thread has not locked
      */
     public Lease lease() {
-        Hold hold = hold();
-        if (hold == null || !hold.entries.contains(mode)) {
-            throw notHeld();
-        }
-        return hold.lease;
+        return newestEntry().lease();
     }
 
     /** Always throws, because a distributed lock has no conditions. */
@@ -151,23 +144,40 @@ public final class ReentrantDistributedLock implements Lock {
         return lock + " as a reentrant lock";
     }
 
-    private @Nullable Hold hold() {
-        Map<Key, Hold> holds = HOLDS.get();
-        return holds == null ? null : holds.get(key);
+    private List<Entry> entriesOfLock() {
+        return ThreadHolds.find(Entry.class, entry -> entry.wanted.isOfSameLock(part));
+    }
+
+    /** Returns the entries of the views with the same permits. Readers and writers count separately. */
+    private List<Entry> entries() {
+        return ThreadHolds.find(
+                Entry.class,
+                entry -> entry.wanted.isOfSameLock(part)
+                        && entry.wanted.permits() == part.permits()
+                        && entry.wanted.capacity() == part.capacity());
+    }
+
+    private Entry newestEntry() {
+        List<Entry> entries = entries();
+        if (entries.isEmpty()) {
+            throw new IllegalMonitorStateException("this thread has not locked '" + part.name() + "'");
+        }
+        return entries.get(entries.size() - 1);
     }
 
     private boolean reenter() {
-        Hold hold = hold();
-        if (hold == null) {
+        Optional<SharedLease> held = ThreadHolds.share(part);
+        if (held.isPresent()) {
+            new Entry(held.get(), part).add();
+            return true;
+        }
+        List<Entry> outer = entriesOfLock();
+        if (outer.isEmpty()) {
             return false;
         }
-        hold.lease.checkpoint();
-        if (hold.mode.capacity != mode.capacity || hold.mode.permits < mode.permits) {
-            throw new IllegalStateException("this thread holds '" + key.name + "' with fewer permits or as another kind"
-                    + " of lock, so it would wait for itself. Unlock first, or begin with the stronger lock");
-        }
-        hold.entries.add(mode);
-        return true;
+        // Only the first lock() of a thread requests a lease.
+        outer.get(0).lease().checkpoint();
+        throw outer.get(0).shared.part().tooWeakFor(part);
     }
 
     private boolean entered(Optional<Lease> lease) {
@@ -176,13 +186,6 @@ public final class ReentrantDistributedLock implements Lock {
     }
 
     private void enter(Lease lease) {
-        if (HOLDS.get() == null) {
-            HOLDS.set(new HashMap<>());
-        }
-        HOLDS.get().put(key, new Hold(lease, mode, CurrentLeases.add(lease), new ArrayList<>(List.of(mode))));
-    }
-
-    private IllegalMonitorStateException notHeld() {
-        return new IllegalMonitorStateException("this thread has not locked '" + key.name + "'");
+        new Entry(new SharedLease(lease, part), part).add();
     }
 }

@@ -1,5 +1,6 @@
 package io.claviger;
 
+import io.claviger.internal.ThreadHolds;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.GrantFuture;
 import java.time.Duration;
@@ -42,11 +43,13 @@ abstract class RequestedLock implements DistributedLock {
 
     @Override
     public Lease acquire() throws InterruptedException {
+        ThreadHolds.checkWait(this);
         return await(request(Optional.empty())).orElseThrow(RequestedLock::emptyWithoutLimit);
     }
 
     /** Waits like {@link #acquire()}, and keeps waiting if the thread is interrupted. */
     Lease acquireUninterruptibly() {
+        ThreadHolds.checkWait(this);
         return Callbacks.join(request(Optional.empty()))
                 .map(this::forCaller)
                 .orElseThrow(RequestedLock::emptyWithoutLimit);

@@ -9,6 +9,7 @@ import io.claviger.LockOptions;
 import io.claviger.RejectedException;
 import io.claviger.engine.Limits;
 import io.claviger.internal.DerivedNames;
+import io.claviger.internal.ThreadHolds;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import io.claviger.kv.ValueCodec;
@@ -238,6 +239,7 @@ public final class Once {
      * @throws RejectedException if the lock is still taken at the next scheduled time; the task did not run
      * @throws LeaseLostException if the lock was lost or its time limit passed while the task ran;
      *     the attempt counts as failed
+     * @throws IllegalStateException if this thread would wait for itself; see {@link DistributedLock#acquire()}
      * @throws io.claviger.ClavigerException if the lock or a record failed. If the task had succeeded, it may run again
      * @throws E the exception of the task
      */
@@ -340,7 +342,7 @@ public final class Once {
                                         + " was not started: its lock is still taken, and the next run is due. Check whether the job hangs"));
     }
 
-    private static <E extends Exception> void runOrFail(Attempt attempt, Task<E> task) throws E {
+    private <E extends Exception> void runOrFail(Attempt attempt, Task<E> task) throws E {
         callOrFail(attempt, started -> {
             task.run(started);
             return null;
@@ -348,9 +350,11 @@ public final class Once {
     }
 
     /** Runs the task. If it throws or loses its lock, this records the failure, as far as that is possible. */
-    private static <T, E extends Exception> Optional<T> callOrFail(Attempt attempt, Call<T, E> task) throws E {
+    private <T, E extends Exception> Optional<T> callOrFail(Attempt attempt, Call<T, E> task) throws E {
         try {
-            return LockedRun.call(attempt.lease(), lease -> Optional.ofNullable(task.call(attempt)));
+            return LockedRun.call(
+                    attempt.lease(),
+                    lease -> ThreadHolds.call(lock, lease, held -> Optional.ofNullable(task.call(attempt))));
         } catch (Exception | Error failure) {
             try {
                 Callbacks.join(attempt.failed());

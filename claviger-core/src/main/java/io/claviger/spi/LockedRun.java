@@ -5,11 +5,13 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockedCall;
 import io.claviger.LockedTask;
+import io.claviger.LossReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Runs one task under one lease, and interrupts the task if the lease is lost. */
 public final class LockedRun {
@@ -17,6 +19,7 @@ public final class LockedRun {
     private static final int LISTENERS_SECONDS = 1;
 
     private final Lease lease;
+    private final Consumer<Consumer<LossReason>> onLost;
     private final Thread runner = Thread.currentThread();
 
     /** Guarded by this, like the field below. */
@@ -24,8 +27,9 @@ public final class LockedRun {
 
     private boolean interrupted;
 
-    private LockedRun(Lease lease) {
+    private LockedRun(Lease lease, Consumer<Consumer<LossReason>> onLost) {
         this.lease = lease;
+        this.onLost = onLost;
     }
 
     /**
@@ -36,13 +40,23 @@ public final class LockedRun {
      * @throws E the exception of the task
      */
     public static <E extends Exception> void run(Lease lease, LockedTask<E> task) throws E {
-        new LockedRun(lease).run(task);
+        new LockedRun(lease, lease::onLost).run(task);
     }
 
     /** Like {@link #run}, for a task with a result. */
     public static <T, E extends Exception> T call(Lease lease, LockedCall<T, E> task) throws E {
+        return call(lease, lease::onLost, task);
+    }
+
+    /**
+     * Like {@link #call(Lease, LockedCall)}, for one of many tasks under a lease.
+     *
+     * @param onLost stands in for {@link Lease#onLost}, so that the caller can remove the listener afterwards
+     */
+    public static <T, E extends Exception> T call(
+            Lease lease, Consumer<Consumer<LossReason>> onLost, LockedCall<T, E> task) throws E {
         List<T> result = new ArrayList<>(1);
-        run(lease, held -> result.add(task.call(held)));
+        new LockedRun(lease, onLost).run(held -> result.add(task.call(held)));
         return result.get(0);
     }
 
@@ -72,7 +86,7 @@ public final class LockedRun {
 
     private <E extends Exception> void runInterruptibly(LockedTask<E> task) throws E {
         begin();
-        lease.onLost(reason -> interrupt());
+        onLost.accept(reason -> interrupt());
         try {
             lease.checkpoint();
             CurrentLeases.run(lease, task);

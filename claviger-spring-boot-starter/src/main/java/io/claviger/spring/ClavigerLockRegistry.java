@@ -4,20 +4,24 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.internal.LockPart;
+import io.claviger.internal.SharedLease;
+import io.claviger.internal.ThreadHolds;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import org.springframework.integration.support.locks.DistributedLock;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
 /**
- * Gives Spring Integration its locks. A lock belongs to the thread that acquired it, and is reentrant.
+ * Gives Spring Integration its locks. A lock belongs to the thread that acquired it, and is reentrant. The
+ * thread shares it with {@link Locked} and {@code asReentrantLock()} of the same client.
  *
  * <p><b>Duration.</b> A lock lasts until it is unlocked, and needs no renewal. Only a lock with a time to live expires,
  * unless {@link #renewLock} renews it.
@@ -32,7 +36,6 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
     private static final int REMEMBERED = 100;
 
     private final LockClient client;
-    private final ThreadLocal<Holds> holds = ThreadLocal.withInitial(Holds::new);
 
     /** Creates a registry. The caller closes the client. */
     public ClavigerLockRegistry(LockClient client) {
@@ -56,7 +59,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key) {
-        holds.get().find(NameText.of(key)).renew(Optional.empty());
+        find(NameText.of(key)).renew(Optional.empty());
     }
 
     /**
@@ -66,39 +69,27 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key, Duration timeToLive) {
-        holds.get().find(NameText.of(key)).renew(Optional.of(timeToLive));
+        find(NameText.of(key)).renew(Optional.of(timeToLive));
     }
 
-    /** The locks of one thread. */
-    private static final class Holds {
-        private final Map<String, RegistryHold> held = new HashMap<>();
+    /** Returns the newest hold of this thread. An expired one counts only if there is no other. */
+    private RegistryHold find(String name) {
+        RegistryHold.Key key = new RegistryHold.Key(this, name);
+        return ThreadHolds.find(RegistryHold.class, hold -> hold.key().equals(key)).stream()
+                .reduce((older, newer) -> newer.hasExpired() && !older.hasExpired() ? older : newer)
+                .orElseThrow(
+                        () -> new IllegalMonitorStateException("this thread does not own the lock '" + name + "'"));
+    }
 
-        /** The oldest first. Their holders may never unlock them. */
-        private final Map<String, RegistryHold> expired = new LinkedHashMap<>();
-
-        RegistryHold find(String name) {
-            RegistryHold hold = held.getOrDefault(name, expired.get(name));
-            if (hold == null) {
-                throw new IllegalMonitorStateException("this thread does not own the lock '" + name + "'");
-            }
-            return hold;
-        }
-
-        void remove(String name, RegistryHold hold) {
-            held.remove(name, hold);
-            expired.remove(name, hold);
-        }
-
-        void setExpiredAside() {
-            for (RegistryHold hold :
-                    held.values().stream().filter(RegistryHold::hasExpired).toList()) {
-                held.remove(hold.name());
-                expired.remove(hold.name());
-                expired.put(hold.name(), hold);
-                hold.leave();
-            }
-            while (expired.size() > REMEMBERED) {
-                expired.remove(expired.keySet().iterator().next());
+    /** Gives up the expired locks of this thread, whose holders may never unlock them, and forgets the older ones. */
+    private static void leaveExpired() {
+        List<RegistryHold> expired = ThreadHolds.find(RegistryHold.class, RegistryHold::hasExpired);
+        Set<RegistryHold.Key> remembered = new HashSet<>();
+        for (int i = expired.size() - 1; i >= 0; i--) {
+            RegistryHold hold = expired.get(i);
+            hold.leave();
+            if (remembered.size() == REMEMBERED || !remembered.add(hold.key())) {
+                hold.remove();
             }
         }
     }
@@ -116,22 +107,32 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
         }
 
         private <E extends Exception> boolean take(Optional<Duration> timeToLive, Request<E> request) throws E {
-            Holds own = holds.get();
-            own.setExpiredAside();
-            RegistryHold hold = own.held.get(name);
-            if (hold != null) {
-                hold.enter(timeToLive);
+            leaveExpired();
+            RegistryHold.Key key = new RegistryHold.Key(ClavigerLockRegistry.this, name);
+            LockPart wanted = part(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
+            List<RegistryHold> own = ThreadHolds.find(
+                    RegistryHold.class, hold -> hold.key().equals(key) && hold.isOf(wanted) && !hold.hasExpired());
+            if (!own.isEmpty()) {
+                own.get(0).enter(timeToLive);
                 return true;
             }
-            Optional<SharedLease> ofMethod = ThreadLocks.share(name, Locked.Mode.EXCLUSIVE, Lease::isExclusive);
-            if (ofMethod.isPresent()) {
-                own.held.put(name, RegistryHold.sharing(ofMethod.get(), timeToLive, client.backend()));
-                return true;
-            }
+            Optional<SharedLease> ofThread = ThreadHolds.share(wanted);
+            Optional<SharedLease> held = ofThread.isPresent() ? ofThread : acquire(timeToLive, request);
+            held.ifPresent(shared ->
+                    new RegistryHold(key, wanted, shared, timeToLive, client.backend()).begin(ofThread.isPresent()));
+            return held.isPresent();
+        }
+
+        private <E extends Exception> Optional<SharedLease> acquire(Optional<Duration> timeToLive, Request<E> request)
+                throws E {
             LockOptions options = timeToLive.map(LockOptions::manualLease).orElse(LockOptions.DEFAULT);
-            Optional<Lease> granted = request.send(client.lock(name, options));
-            granted.ifPresent(lease -> own.held.put(name, RegistryHold.owning(lease, timeToLive, client.backend())));
-            return granted.isPresent();
+            io.claviger.DistributedLock lock = client.lock(name, options);
+            LockPart part = part(lock, options);
+            return request.send(lock).map(lease -> new SharedLease(lease, part));
+        }
+
+        private LockPart part(io.claviger.DistributedLock lock, LockOptions options) {
+            return LockPart.of(lock).orElseGet(() -> new LockPart(client, lock.name(), 1, 1, options));
         }
 
         @Override
@@ -145,6 +146,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
         }
 
         private static Optional<Lease> acquireUninterruptibly(io.claviger.DistributedLock lock) {
+            ThreadHolds.checkWait(lock);
             return Optional.of(Callbacks.join(lock.acquireAsync()));
         }
 
@@ -182,9 +184,8 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
 
         @Override
         public void unlock() {
-            RegistryHold hold = holds.get().find(name);
+            RegistryHold hold = find(name);
             if (hold.exit()) {
-                holds.get().remove(name, hold);
                 hold.release();
             }
         }

@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import io.claviger.internal.SharedLease;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.Once;
@@ -81,7 +82,7 @@ final class JobCall {
      * fails like that of {@link Once#begin}, or with an {@link IllegalStateException} if the job calls itself.
      */
     CompletableFuture<Void> begin(SharedLease shared) {
-        JobCall earlier = shared.jobs().putIfAbsent(job.key(), this);
+        JobCall earlier = LeaseWork.of(shared).jobs().putIfAbsent(job.key(), this);
         if (earlier != null) {
             return earlier.beginNext(this, shared);
         }
@@ -97,7 +98,7 @@ final class JobCall {
                 })
                 .whenComplete((begun, failure) -> {
                     if (running == null) {
-                        shared.jobs().remove(job.key());
+                        LeaseWork.of(shared).jobs().remove(job.key());
                     }
                 });
     }
@@ -219,7 +220,7 @@ final class JobCall {
         CompletableFuture<Void> written = write.apply(attempt());
         written.exceptionally(unrecorded -> null)
                 .thenCompose(ended -> {
-                    shared.jobs().remove(job.key());
+                    LeaseWork.of(shared).jobs().remove(job.key());
                     return shared.closeAsync();
                 })
                 .whenComplete((released, failure) -> settled.complete(null));

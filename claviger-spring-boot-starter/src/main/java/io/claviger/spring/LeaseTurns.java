@@ -2,6 +2,8 @@ package io.claviger.spring;
 
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
+import io.claviger.internal.LockPart;
+import io.claviger.internal.SharedLease;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.List;
@@ -16,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class LeaseTurns {
     private record Waiter(
-            LockedMethod method, CompletableFuture<Optional<SharedLease>> turn, CompletableFuture<Void> withdrawn) {}
+            LockPart part, CompletableFuture<Optional<SharedLease>> turn, CompletableFuture<Void> withdrawn) {}
 
     private final Queue<SharedLease> idle = new ConcurrentLinkedQueue<>();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
@@ -25,10 +27,9 @@ final class LeaseTurns {
      * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout
      * has passed. Cancelling the future withdraws the request.
      */
-    CompletableFuture<Optional<SharedLease>> take(
-            LockedMethod method, DistributedLock lock, Optional<Duration> maxWait) {
+    CompletableFuture<Optional<SharedLease>> take(LockPart part, DistributedLock lock, Optional<Duration> maxWait) {
         CompletableFuture<Optional<SharedLease>> turn = new CompletableFuture<>();
-        Waiter waiter = new Waiter(method, turn, new CompletableFuture<>());
+        Waiter waiter = new Waiter(part, turn, new CompletableFuture<>());
         waiters.add(waiter);
         turn.whenComplete((shared, failure) -> {
             waiters.remove(waiter);
@@ -65,7 +66,7 @@ final class LeaseTurns {
     }
 
     private static void answer(Waiter waiter, Optional<Lease> granted) {
-        if (!waiter.turn.complete(granted.map(lease -> new SharedLease(lease, waiter.method.mode())))) {
+        if (!waiter.turn.complete(granted.map(lease -> new SharedLease(lease, waiter.part)))) {
             granted.ifPresent(Lease::closeUnused);
         }
     }
@@ -101,8 +102,7 @@ final class LeaseTurns {
             return Optional.empty();
         }
         for (SharedLease shared : List.copyOf(idle)) {
-            shared.checkMode(waiter.method.mode());
-            if (waiter.method.isCoveredBy(shared.lease()) && shared.share()) {
+            if (shared.part().serves(waiter.part) && shared.share()) {
                 idle.remove(shared);
                 waiters.remove(waiter);
                 return Optional.of(shared);

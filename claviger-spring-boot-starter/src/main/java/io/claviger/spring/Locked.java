@@ -22,7 +22,8 @@ import java.lang.annotation.Target;
  * }</pre>
  *
  * <p><b>Blocks</b> until the lock is granted, unless {@link #skip} or {@link #maxWait} is set. A method that calls
- * another one with the same lock does not wait for itself.
+ * another one with the same lock does not wait for itself. Its thread also shares the lock with the
+ * {@link ClavigerLockRegistry} and {@code asReentrantLock()} of the same client.
  *
  * <p><b>End.</b> The lock is released after the method has returned and the transaction has ended. It does not matter
  * whether the method or one of its callers began the transaction. If the method returns a {@code CompletableFuture}, a

@@ -3,6 +3,7 @@ package io.claviger.spring;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.internal.SharedLease;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.lang.reflect.Modifier;

@@ -3,8 +3,9 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.internal.SharedLease;
+import io.claviger.internal.ThreadHolds;
 import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.Optional;
@@ -56,9 +57,9 @@ final class LockedInterceptor implements MethodInterceptor {
         LockedMethod method = request.method();
         DistributedLock lock = request.lock();
         Optional<JobCall> job = request.newJob();
-        Optional<SharedLease> ofThread = ThreadLocks.share(lock.name(), method.mode(), method::isCoveredBy);
+        Optional<SharedLease> ofThread = ThreadHolds.share(request.part());
         Optional<SharedLease> held = ofThread.or(
-                () -> acquire(lock, method.maxWait(job)).map(lease -> new SharedLease(lease, method.mode())));
+                () -> acquire(lock, method.maxWait(job)).map(lease -> new SharedLease(lease, request.part())));
         if (held.isEmpty()) {
             Object skipped = method.notGranted(lock.name());
             return job.isPresent() ? job.get().earlierResult() : skipped;
@@ -68,13 +69,13 @@ final class LockedInterceptor implements MethodInterceptor {
             return job.get().earlierResult();
         }
         CompletableFuture<Void> transaction = HAS_TRANSACTIONS
-                ? shared.keepFor(LockedTransaction::whenEnded)
+                ? LeaseWork.of(shared).keepFor(LockedTransaction::whenEnded)
                 : CompletableFuture.completedFuture(null);
-        Runnable forget = ThreadLocks.add(shared, false);
+        MethodHold hold = new MethodHold(shared, ofThread.isPresent());
+        hold.add();
         Runnable leave = shared::close;
         try {
-            Callable<@Nullable Object> work =
-                    () -> ofThread.isPresent() ? run(call, shared, job) : runInterruptibly(call, shared, job);
+            Callable<@Nullable Object> work = () -> hold.run(() -> run(call, shared, job));
             Object result = job.isPresent() ? attempt(job.get(), call, work) : work.call();
             // A generic method can return a publisher, whose work begins only with a subscription.
             Optional<Object> publisher = HAS_REACTOR && transaction.isDone() && shared.isAlone()
@@ -88,7 +89,7 @@ final class LockedInterceptor implements MethodInterceptor {
         } finally {
             Runnable end = leave;
             transaction.thenRun(() -> {
-                forget.run();
+                hold.remove();
                 end.run();
             });
         }
@@ -133,12 +134,6 @@ final class LockedInterceptor implements MethodInterceptor {
             Thread.currentThread().interrupt();
             throw new LockBusyException("interrupted while waiting for the lock '" + lock.name() + "'");
         }
-    }
-
-    @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
-    private static @Nullable Object runInterruptibly(MethodInvocation call, SharedLease shared, Optional<JobCall> job)
-            throws Exception {
-        return LockedRun.call(shared.lease(), held -> run(call, shared, job));
     }
 
     /** Runs the method. If it returns a future, that gets a share of the lease. */

@@ -1,10 +1,11 @@
 package io.claviger.spring;
 
 import io.claviger.DistributedLock;
-import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.engine.Limits;
 import io.claviger.internal.Durations;
+import io.claviger.internal.LockPart;
 import io.claviger.internal.StrayCharacters;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -154,15 +155,6 @@ final class LockedMethod {
         return kind;
     }
 
-    Locked.Mode mode() {
-        return settings.mode();
-    }
-
-    /** Returns whether a lease of the same name is enough for this method. It may be one of several permits. */
-    boolean isCoveredBy(Lease held) {
-        return held.isExclusive() || mode() != Locked.Mode.EXCLUSIVE || settings.permits() < settings.capacity();
-    }
-
     /** Returns how long a call waits; empty if there is no limit. */
     Optional<Duration> maxWait(Optional<JobCall> call) {
         return Stream.concat(maxWait.stream(), call.flatMap(JobCall::waitLimit).stream())
@@ -182,10 +174,19 @@ final class LockedMethod {
         try {
             DistributedLock lock = lock(client, name.of(arguments));
             return new LockRequest(
-                    this, lock, job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments)));
+                    this,
+                    lock,
+                    part(client, lock),
+                    job.map(once -> once.calls(client, lock.name(), name.isConstant(), arguments)));
         } catch (IllegalArgumentException failed) {
             throw new IllegalArgumentException(place() + ": " + failed.getMessage(), failed);
         }
+    }
+
+    private LockPart part(LockClient client, DistributedLock lock) {
+        int capacity = settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : Limits.READ_WRITE_CAPACITY;
+        int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
+        return LockPart.of(lock).orElseGet(() -> new LockPart(client, lock.name(), permits, capacity, options));
     }
 
     private DistributedLock lock(LockClient client, String called) {

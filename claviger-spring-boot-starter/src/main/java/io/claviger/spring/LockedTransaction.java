@@ -54,7 +54,7 @@ final class LockedTransaction {
 
         @Override
         public void beforeBegin(TransactionExecution transaction) {
-            ThreadLocks.begin(transaction);
+            OpenTransactions.begin(transaction);
             if (LockedInterceptor.HAS_REACTOR && transaction instanceof ReactiveTransaction) {
                 ReactiveTransactions.ofWork().ifPresent(join -> beginning.put(transaction, join));
             }
@@ -64,7 +64,7 @@ final class LockedTransaction {
         public void afterBegin(TransactionExecution transaction, @Nullable Throwable failure) {
             Runnable join = transaction instanceof ReactiveTransaction ? beginning.remove(transaction) : null;
             if (failure != null) {
-                ThreadLocks.end(transaction);
+                OpenTransactions.end(transaction);
             } else if (join != null) {
                 join.run();
             }
@@ -72,17 +72,17 @@ final class LockedTransaction {
 
         @Override
         public void beforeCommit(TransactionExecution transaction) {
-            ThreadLocks.throwIfLost(transaction);
+            OpenTransactions.throwIfLost(transaction);
         }
 
         @Override
         public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-            ThreadLocks.end(transaction);
+            OpenTransactions.end(transaction);
         }
 
         @Override
         public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-            ThreadLocks.end(transaction);
+            OpenTransactions.end(transaction);
         }
     }
 }

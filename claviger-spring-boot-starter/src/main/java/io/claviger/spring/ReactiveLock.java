@@ -3,6 +3,9 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LossReason;
+import io.claviger.internal.LockPart;
+import io.claviger.internal.SharedLease;
+import io.claviger.internal.ThreadHold;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.util.Map;
@@ -33,13 +36,14 @@ final class ReactiveLock {
     }
 
     /** The key of the {@link LeaseTurns} of a name in a subscriber's context or a transaction. */
-    private record Turns(String name) {}
+    private record Turns(Object client, String name) {}
 
     /** The call whose caller has cancelled it from the signal that this thread delivers. */
     private static final ThreadLocal<@Nullable ReactiveLock> STOPPING = new ThreadLocal<>();
 
     private final LockedMethod method;
     private final DistributedLock lock;
+    private final LockPart part;
     private final Optional<JobCall> job;
     private final Body body;
     private final ReactiveWork work = new ReactiveWork();
@@ -53,6 +57,7 @@ final class ReactiveLock {
     private ReactiveLock(LockRequest request, Body body) {
         this.method = request.method();
         this.lock = request.lock();
+        this.part = request.part();
         this.job = request.newJob();
         this.body = body;
     }
@@ -92,7 +97,7 @@ final class ReactiveLock {
     }
 
     private Flux<Object> start(ContextView caller) {
-        Turns key = new Turns(lock.name());
+        Turns key = new Turns(part.client(), part.name());
         Optional<LeaseTurns> enclosing = caller.getOrEmpty(key);
         LeaseTurns turns = enclosing.orElseGet(
                 () -> LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactions.turns(caller, key) : new LeaseTurns());
@@ -120,13 +125,13 @@ final class ReactiveLock {
     /** After {@code take(1)}, the next call of a chain must not find the lock taken by the previous one. */
     private CompletableFuture<Void> predecessor() {
         ReactiveLock previous = STOPPING.get();
-        return previous != null && previous.lock.name().equals(lock.name())
+        return previous != null && previous.part.isOfSameLock(part)
                 ? previous.released
                 : CompletableFuture.completedFuture(null);
     }
 
     private void take(LeaseTurns turns, CompletableFuture<Optional<SharedLease>> granted) {
-        CompletableFuture<Optional<SharedLease>> turn = turns.take(method, lock, method.maxWait(job));
+        CompletableFuture<Optional<SharedLease>> turn = turns.take(part, lock, method.maxWait(job));
         CompletableFuture<Optional<SharedLease>> ready = turn.thenCompose(this::beginJob);
         work.whenEnded().thenRun(() -> {
             turn.cancel(true);
@@ -195,7 +200,7 @@ final class ReactiveLock {
                 Context context = caller.currentContext()
                         .put(ReactiveWork.class, work)
                         .put(Lease.class, lease)
-                        .put(new Turns(lock.name()), inner)
+                        .put(new Turns(part.client(), part.name()), inner)
                         .putAllMap(job.map(call -> Map.of(JobCall.class, call)).orElse(Map.of()));
                 WorkTracking.run(
                         context,
@@ -305,14 +310,28 @@ final class ReactiveLock {
         private void letCallerContinue() {
             ReactiveLock before = STOPPING.get();
             STOPPING.set(ReactiveLock.this);
-            Runnable takeBack = ThreadLocks.lend(shared, this::awaitRestOfWork);
+            Lent lent = new Lent(shared);
+            lent.add();
             afterDelivery = () -> {
-                takeBack.run();
+                lent.remove();
                 STOPPING.set(before);
             };
         }
+    }
 
-        private void awaitRestOfWork() {
+    /** Lets a thread share the lock when no other thread works under it. The thread's transactions do not run under it. */
+    private final class Lent extends ThreadHold {
+        Lent(SharedLease shared) {
+            super(shared);
+        }
+
+        @Override
+        public boolean isCurrent() {
+            return false;
+        }
+
+        @Override
+        protected void beforeSharing() {
             try {
                 work.awaitOtherRunners();
             } catch (InterruptedException interrupted) {

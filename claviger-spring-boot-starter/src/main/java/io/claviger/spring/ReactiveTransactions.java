@@ -1,6 +1,7 @@
 package io.claviger.spring;
 
 import io.claviger.Lease;
+import io.claviger.internal.SharedLease;
 import io.claviger.spi.LockedRun;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;

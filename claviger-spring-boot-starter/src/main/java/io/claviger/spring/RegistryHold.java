@@ -1,8 +1,10 @@
 package io.claviger.spring;
 
-import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.internal.LockPart;
+import io.claviger.internal.SharedLease;
+import io.claviger.internal.ThreadHold;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockedRun;
@@ -15,13 +17,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** A lock of the {@link ClavigerLockRegistry} in one thread, and the number of its calls that have not been unlocked. */
-final class RegistryHold {
+final class RegistryHold extends ThreadHold {
+    /** A lock as the callers of a registry name it. */
+    record Key(ClavigerLockRegistry registry, String name) {}
+
+    private final Key key;
+    private final LockPart requested;
     private final SharedLease shared;
-    private final Lease lease;
     private final LockBackend backend;
-    private final Runnable forget;
     private final AtomicBoolean left = new AtomicBoolean();
     private Optional<Duration> timeToLive;
+    private volatile boolean guardsTransactions = true;
     private int calls = 1;
 
     /** Ends a hold with a time to live whose lease belongs to an enclosing call, and so has another length. */
@@ -29,24 +35,29 @@ final class RegistryHold {
 
     private long timerEndNanos;
 
-    private RegistryHold(SharedLease shared, Optional<Duration> timeToLive, LockBackend backend) {
+    /** Takes over a share of a lease. */
+    RegistryHold(Key key, LockPart requested, SharedLease shared, Optional<Duration> timeToLive, LockBackend backend) {
+        super(shared);
+        this.key = key;
+        this.requested = requested;
         this.shared = shared;
-        this.lease = shared.lease();
         this.timeToLive = timeToLive;
         this.backend = backend;
-        this.forget = ThreadLocks.add(shared, timeToLive.isPresent());
     }
 
-    /** Returns the hold of a new grant, whose lease is the time to live. */
-    static RegistryHold owning(Lease lease, Optional<Duration> timeToLive, LockBackend backend) {
-        return new RegistryHold(new SharedLease(lease, Locked.Mode.EXCLUSIVE), timeToLive, backend);
-    }
-
-    /** Returns a hold that takes over a share of the lease of an enclosing call. */
-    static RegistryHold sharing(SharedLease shared, Optional<Duration> timeToLive, LockBackend backend) {
-        RegistryHold hold = new RegistryHold(shared, timeToLive, backend);
-        timeToLive.ifPresent(hold::startTimer);
-        return hold;
+    /**
+     * Adds the lock to its thread.
+     *
+     * @param isNested whether the lease is that of an enclosing call. A new lease is itself the time to live
+     */
+    void begin(boolean isNested) {
+        add();
+        if (timeToLive.isPresent()) {
+            OpenTransactions.watch(this);
+            if (isNested) {
+                startTimer(timeToLive.get());
+            }
+        }
     }
 
     private void startTimer(Duration length) {
@@ -62,20 +73,35 @@ final class RegistryHold {
         }
     }
 
-    String name() {
-        return lease.name();
+    Key key() {
+        return key;
     }
 
-    /** Returns whether the lock has a time to live, and has ended. */
-    boolean hasExpired() {
-        return timeToLive.isPresent() && (left.get() || !lease.isValid());
+    /** Returns whether this is a hold of a lock. A client may map one key to several locks, such as one per tenant. */
+    boolean isOf(LockPart lock) {
+        return requested.isOfSameLock(lock);
+    }
+
+    /** Returns whether a loss of the lease fails the transactions that have run under this hold. */
+    boolean guardsTransactions() {
+        return guardsTransactions;
+    }
+
+    @Override
+    public boolean hasTimeToLive() {
+        return timeToLive.isPresent();
+    }
+
+    @Override
+    public boolean hasExpired() {
+        return timeToLive.isPresent() && (left.get() || !lease().isValid());
     }
 
     /** Counts a nested call. It can lengthen the time to live, but not shorten it. */
     void enter(Optional<Duration> wanted) {
-        LockedRun.throwIfLost(lease);
+        LockedRun.throwIfLost(lease());
         Duration rest = timer == null
-                ? lease.validity()
+                ? lease().validity()
                 : Duration.ofNanos(timerEndNanos - backend.time().nanoTime());
         if (timeToLive.isPresent() && wanted.isPresent() && wanted.get().compareTo(rest) > 0) {
             renew(wanted);
@@ -91,10 +117,10 @@ final class RegistryHold {
     void renew(Optional<Duration> length) {
         throwIfEnded();
         if (timeToLive.isPresent() && length.isPresent() && timer == null) {
-            lease.renew(length.get());
+            lease().renew(length.get());
             return;
         }
-        lease.renew();
+        lease().renew();
         if (timer != null) {
             timeToLive = length.or(() -> timeToLive);
             timeToLive.ifPresent(this::startTimer);
@@ -104,9 +130,9 @@ final class RegistryHold {
     /** Gives up the share of an expired lock. A second call has no effect. */
     void leave() {
         if (left.compareAndSet(false, true)) {
-            // A lost lease leaves its thread by itself, and must still fail the open transactions.
-            if (lease.isValid()) {
-                forget.run();
+            // A lost lease must still fail the open transactions.
+            if (lease().isValid()) {
+                guardsTransactions = false;
             }
             shared.closeAsync();
         }
@@ -114,14 +140,15 @@ final class RegistryHold {
 
     void release() {
         stopTimer();
-        forget.run();
+        remove();
+        guardsTransactions = false;
         try {
             if (!left.compareAndSet(false, true)) {
                 throwIfEnded();
             } else if (shared.leave()) {
-                lease.release();
+                lease().release();
             } else {
-                LockedRun.throwIfLost(lease);
+                LockedRun.throwIfLost(lease());
             }
         } catch (LeaseLostException lost) {
             throw new ConcurrentModificationException(
@@ -131,9 +158,9 @@ final class RegistryHold {
 
     private void throwIfEnded() {
         try {
-            lease.checkpoint();
+            lease().checkpoint();
         } catch (IllegalStateException releasedByTimer) {
-            throw new LeaseLostException(lease.name(), LossReason.EXPIRED);
+            throw new LeaseLostException(lease().name(), LossReason.EXPIRED);
         }
     }
 }

@@ -160,12 +160,11 @@ class ClavigerLockRegistryTest {
     }
 
     @Test
-    void aPermitOfASemaphoreIsNotTheLock() throws InterruptedException {
-        try (Lease permit = locks.client().semaphore("a", 2).acquire()) {
-            Runnable forget = ThreadLocks.add(new SharedLease(permit, Locked.Mode.EXCLUSIVE), false);
-            assertThatThrownBy(lock::tryLock).isInstanceOf(RejectedException.class);
-            forget.run();
-        }
+    void aPermitOfASemaphoreIsNotTheLock() {
+        Lock permit = locks.client().semaphore("a", 2).asReentrantLock();
+        permit.lock();
+        assertThatThrownBy(lock::tryLock).isInstanceOf(RejectedException.class);
+        permit.unlock();
     }
 
     @Test

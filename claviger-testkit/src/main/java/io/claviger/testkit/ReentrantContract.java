@@ -12,7 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Test;
 
-/** Tests for the reentrant view of a lock (R1, R2). */
+/** Tests for the reentrant view of a lock (R1, R2, R4). */
 @SuppressWarnings("MemberName")
 abstract class ReentrantContract extends PoolContract {
 
@@ -63,6 +63,16 @@ abstract class ReentrantContract extends PoolContract {
         assertThatThrownBy(write::lock).isInstanceOf(IllegalStateException.class);
         read.unlock();
         assertFree(b.readWriteLock(name()).writeLock());
+    }
+
+    @Test
+    final void R4_aThreadDoesNotWaitForItsOwnLock() {
+        ReentrantDistributedLock lock = a.lock(name()).asReentrantLock();
+        assertThat(lock.tryLock()).isTrue();
+        assertThatThrownBy(a.lock(name())::acquire).isInstanceOf(IllegalStateException.class);
+        assertThat(a.lock(name()).tryAcquire()).isEmpty();
+        lock.unlock();
+        assertFree(b.lock(name()));
     }
 
     @Test

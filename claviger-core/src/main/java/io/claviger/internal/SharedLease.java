@@ -1,4 +1,4 @@
-package io.claviger.spring;
+package io.claviger.internal;
 
 import io.claviger.Lease;
 import io.claviger.LossReason;
@@ -17,41 +17,32 @@ import org.jspecify.annotations.Nullable;
  * A lease that nested calls, their results and their transactions share. Each has one share, and the last one to leave
  * releases the lock. Thread-safe.
  */
-final class SharedLease {
+public final class SharedLease {
     private final Lease lease;
-    private final Locked.Mode mode;
+    private final LockPart part;
     private final AtomicInteger shares = new AtomicInteger(1);
     private final Set<Consumer<LossReason>> listeners = ConcurrentHashMap.newKeySet();
-    private final Map<String, JobCall> jobs = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Object> attachments = new ConcurrentHashMap<>();
     private final AtomicBoolean listening = new AtomicBoolean();
     private volatile @Nullable LossReason loss;
-    private volatile CompletableFuture<Void> transaction = CompletableFuture.completedFuture(null);
 
     /** Wraps a new grant. The caller has its first share. */
-    SharedLease(Lease lease, Locked.Mode mode) {
+    public SharedLease(Lease lease, LockPart part) {
         this.lease = lease;
-        this.mode = mode;
+        this.part = part.grantedAs(lease);
     }
 
-    Lease lease() {
+    public Lease lease() {
         return lease;
     }
 
-    /** Returns the attempts under this lease whose end is not recorded yet, by their keys. Each adds and removes itself. */
-    Map<String, JobCall> jobs() {
-        return jobs;
+    public LockPart part() {
+        return part;
     }
 
-    /**
-     * Checks that a nested call can use this lease.
-     *
-     * @throws IllegalStateException if the call needs another mode
-     */
-    void checkMode(Locked.Mode wanted) {
-        if (mode != wanted && mode != Locked.Mode.WRITE) {
-            throw new IllegalStateException("the lock '" + lease.name() + "' is held by this call with mode " + mode
-                    + ", so a request with mode " + wanted + " would wait forever");
-        }
+    /** Returns the state that an adapter keeps with this lease, and creates it at the first call. */
+    public <T> T attachment(Class<T> type, Supplier<T> first) {
+        return type.cast(attachments.computeIfAbsent(type, absent -> first.get()));
     }
 
     /**
@@ -59,7 +50,7 @@ final class SharedLease {
      *
      * @return removes the listener
      */
-    Runnable onLost(Consumer<LossReason> listener) {
+    public Runnable onLost(Consumer<LossReason> listener) {
         listeners.add(listener);
         if (listening.compareAndSet(false, true)) {
             lease.onLost(this::tell);
@@ -77,50 +68,38 @@ final class SharedLease {
         }
     }
 
-    /**
-     * Returns when a call in a thread can give up its share: at the end of the thread's transaction, or at once if an
-     * earlier call keeps its share until then.
-     */
-    CompletableFuture<Void> keepFor(Supplier<CompletableFuture<Void>> endOfTransaction) {
-        if (!transaction.isDone()) {
-            return CompletableFuture.completedFuture(null);
-        }
-        transaction = endOfTransaction.get();
-        return transaction;
-    }
-
-    boolean isShared() {
+    public boolean isShared() {
         return shares.get() > 0;
     }
 
-    boolean isAlone() {
+    public boolean isAlone() {
         return shares.get() == 1;
     }
 
     /** Takes another share. Returns false if the last one has left. */
-    boolean share() {
+    public boolean share() {
         return shares.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
     }
 
     /** Gives up a share. Returns whether it was the last one; the caller must then release the lease. */
-    boolean leave() {
+    public boolean leave() {
         return shares.decrementAndGet() == 0;
     }
 
     /** Gives up a share. The last one blocks until the lock is released. */
-    void close() {
+    public void close() {
         if (leave()) {
             lease.close();
         }
     }
 
     /** Like {@link #close}, without blocking. The future never fails. */
-    CompletableFuture<Void> closeAsync() {
+    public CompletableFuture<Void> closeAsync() {
         return leave() ? lease.releaseAsync().exceptionally(quiet -> null) : CompletableFuture.completedFuture(null);
     }
 
     /** Like {@link #close}, for a share under which no work was done. */
-    void closeUnused() {
+    public void closeUnused() {
         if (leave()) {
             lease.closeUnused();
         }

@@ -1,0 +1,67 @@
+package io.claviger.internal;
+
+import io.claviger.Lease;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An entry of {@link ThreadHolds}: one reason why a thread holds a lease. A form of locking keeps its own state in a
+ * subclass.
+ */
+public class ThreadHold {
+    private final List<ThreadHold> table = ThreadHolds.table();
+    private final Lease lease;
+
+    /** Null if the lock of the lease is unknown. */
+    final @Nullable LockPart part;
+
+    /** Null if the form is not reentrant. */
+    final @Nullable SharedLease offered;
+
+    /** Creates an entry of this thread for a reentrant form. The caller keeps a share while the entry counts. */
+    public ThreadHold(SharedLease shared) {
+        this.lease = shared.lease();
+        this.part = shared.part();
+        this.offered = shared;
+    }
+
+    /** Creates an entry of this thread for a lease that nested calls cannot share. */
+    public ThreadHold(Lease lease, Optional<LockPart> part) {
+        this.lease = lease;
+        this.part = part.orElse(null);
+        this.offered = null;
+    }
+
+    /** Adds this entry to the table of its thread. */
+    public final void add() {
+        table.add(this);
+    }
+
+    /** Removes this entry. Any thread may call it. */
+    public final void remove() {
+        table.remove(this);
+    }
+
+    public final Lease lease() {
+        return lease;
+    }
+
+    /** Returns whether the holder may leave this entry to expire. Any other entry counts until it is removed. */
+    public boolean hasTimeToLive() {
+        return false;
+    }
+
+    /** Returns whether the entry has a time to live, and no longer counts. */
+    public boolean hasExpired() {
+        return hasTimeToLive() && !lease.isValid();
+    }
+
+    /** Returns whether the lease is one of the thread's {@link io.claviger.CurrentLeases}. */
+    public boolean isCurrent() {
+        return !hasExpired();
+    }
+
+    /** Runs before a nested call takes a share. It may block. */
+    protected void beforeSharing() {}
+}

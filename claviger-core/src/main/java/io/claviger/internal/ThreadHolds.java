@@ -1,0 +1,130 @@
+package io.claviger.internal;
+
+import io.claviger.DistributedLock;
+import io.claviger.Lease;
+import io.claviger.LeaseLostException;
+import io.claviger.LockedCall;
+import io.claviger.LockedTask;
+import io.claviger.spi.LockedRun;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+
+/**
+ * The table of the locks that each thread holds (SPEC R1 to R4). The reentrant views, Spring's {@code @Locked} and lock
+ * registry, {@code runLocked} and {@link io.claviger.CurrentLeases} all use it.
+ *
+ * <p>A lease from {@code acquire()} is not here, because any thread may release it.
+ */
+public final class ThreadHolds {
+    /** The oldest first. A reader holds no monitor, because a lease that finds its end calls listeners. */
+    private static final ThreadLocal<List<ThreadHold>> TABLE = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+
+    private ThreadHolds() {}
+
+    static List<ThreadHold> table() {
+        return TABLE.get();
+    }
+
+    /** Returns the entries of this thread that have a type and meet a condition, the oldest first. */
+    public static <H extends ThreadHold> List<H> find(Class<H> type, Predicate<H> condition) {
+        List<H> found = new ArrayList<>();
+        for (ThreadHold hold : table()) {
+            if (type.isInstance(hold) && condition.test(type.cast(hold))) {
+                found.add(type.cast(hold));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Takes a share of a lease that this thread holds through a reentrant form.
+     *
+     * @return empty if the caller must request the lock
+     * @throws IllegalStateException if the thread's grant is too weak; see {@link LockPart#serves}
+     * @throws LeaseLostException if the thread has lost the lock
+     */
+    public static Optional<SharedLease> share(LockPart wanted) {
+        for (ThreadHold hold : table()) {
+            SharedLease shared = hold.offered;
+            if (shared == null || !shared.part().isOfSameLock(wanted) || hold.hasExpired()) {
+                continue;
+            }
+            hold.beforeSharing();
+            if (!hold.hasTimeToLive()) {
+                LockedRun.throwIfLost(hold.lease());
+            }
+            if (hold.lease().isValid() && shared.part().serves(wanted) && shared.share()) {
+                return Optional.of(shared);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Runs a task while this thread counts as a holder of a lock. Nested calls cannot share the lease. */
+    public static <T, E extends Exception> T call(DistributedLock lock, Lease lease, LockedCall<T, E> task) throws E {
+        ThreadHold hold = new ThreadHold(lease, LockPart.of(lock));
+        hold.add();
+        try {
+            return task.call(lease);
+        } finally {
+            hold.remove();
+        }
+    }
+
+    /** Returns a task that runs another one as {@link #call} does. */
+    public static <E extends Exception> LockedTask<E> holding(DistributedLock lock, LockedTask<E> task) {
+        return lease -> call(lock, lease, held -> {
+            task.run(held);
+            return held;
+        });
+    }
+
+    /**
+     * Checks a request before this thread waits for it without a limit.
+     *
+     * @throws IllegalStateException if the request needs permits that only this thread can release
+     */
+    public static void checkWait(DistributedLock lock) {
+        if (!table().isEmpty()) {
+            LockPart.of(lock).ifPresent(ThreadHolds::checkWait);
+        }
+    }
+
+    private static void checkWait(LockPart wanted) {
+        IdentityHashMap<Lease, LockPart> own = new IdentityHashMap<>();
+        boolean isReentrant = true;
+        for (ThreadHold hold : table()) {
+            LockPart part = hold.part;
+            if (part != null && part.competesWith(wanted) && !part.expires() && staysTaken(hold)) {
+                own.put(hold.lease(), part);
+                isReentrant &= hold.offered != null;
+            }
+        }
+        long taken = own.values().stream().mapToLong(LockPart::permits).sum();
+        if (taken + wanted.permits() > wanted.capacity()
+                && !own.values().stream().allMatch(wanted::isOfSameActor)) {
+            throw new IllegalStateException("this thread already holds '" + wanted.name() + "' through "
+                    + (isReentrant
+                            ? "asReentrantLock(), @Locked or the lock registry, and this call is not reentrant"
+                            : "runLocked or a run-once job, which is not reentrant")
+                    + ", so it would wait for itself forever. Use asReentrantLock() or @Locked for both calls,"
+                    + " or give them different names");
+        }
+    }
+
+    private static boolean staysTaken(ThreadHold hold) {
+        try {
+            hold.lease().checkpoint();
+            return !hold.hasTimeToLive();
+        } catch (LeaseLostException lost) {
+            // After its time limit, a lock stays taken until the release (O10).
+            return lost.isTimeLimit() && !hold.hasTimeToLive();
+        } catch (IllegalStateException released) {
+            return false;
+        }
+    }
+}

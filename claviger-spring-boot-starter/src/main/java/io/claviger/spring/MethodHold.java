@@ -1,0 +1,50 @@
+package io.claviger.spring;
+
+import io.claviger.LossReason;
+import io.claviger.internal.SharedLease;
+import io.claviger.internal.ThreadHold;
+import io.claviger.internal.ThreadHolds;
+import io.claviger.spi.LockedRun;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The lock of a call of a {@link Locked} method, until the call and its transaction have ended. */
+final class MethodHold extends ThreadHold {
+    private final SharedLease shared;
+    private final boolean isNested;
+    private boolean interruptsOnLoss;
+    private Runnable stopListening = () -> {};
+
+    /** @param isNested whether the thread held the lease before this call */
+    MethodHold(SharedLease shared, boolean isNested) {
+        super(shared);
+        this.shared = shared;
+        this.isNested = isNested;
+    }
+
+    /** Runs the method. The outermost running method under a lease interrupts the thread on a loss, and reports it. */
+    @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
+    @Nullable
+    Object run(Callable<@Nullable Object> method) throws Exception {
+        if (!ThreadHolds.find(MethodHold.class, outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
+                .isEmpty()) {
+            return method.call();
+        }
+        interruptsOnLoss = true;
+        try {
+            return LockedRun.call(lease(), this::listen, held -> method.call());
+        } finally {
+            interruptsOnLoss = false;
+            stopListening.run();
+        }
+    }
+
+    private void listen(Consumer<LossReason> listener) {
+        if (isNested) {
+            stopListening = shared.onLost(listener);
+        } else {
+            lease().onLost(listener);
+        }
+    }
+}
