@@ -296,6 +296,20 @@ public final class Once {
         return turns.begin(client, lease, current.text(), current.occurrence());
     }
 
+    /**
+     * Reads the record without the lock. This is for callers of {@link #begin} whose wait has timed out: the lock may be
+     * taken although the job has succeeded. The future fails like a read of a {@link KeyValueStore}.
+     *
+     * @return empty unless the job has succeeded
+     */
+    public CompletableFuture<Optional<Done>> findSuccess() {
+        return client.keyValues()
+                .getAsync(DerivedNames.onceRecord(name(), key()))
+                .thenApply(record -> record.flatMap(JobRun::of)
+                        .filter(run -> run.state() == JobRun.State.SUCCEEDED)
+                        .map(turns::done));
+    }
+
     @Override
     public String toString() {
         return "Once[" + name() + ", " + key() + "]";
@@ -332,10 +346,7 @@ public final class Once {
     }
 
     private Done doneWithoutLock() {
-        return JobRuns.of(client)
-                .get(name(), key())
-                .filter(run -> run.state() == JobRun.State.SUCCEEDED)
-                .map(turns::done)
+        return Callbacks.join(findSuccess())
                 .orElseThrow(
                         () -> new RejectedException(
                                 describe(name(), key())

@@ -119,6 +119,14 @@ final class JobCall {
         return settled.thenCompose(recorded -> next.begin(shared));
     }
 
+    /** Returns whether the job has succeeded, for a call without the lock. If so, {@link #earlierResult} has its result. */
+    CompletableFuture<Boolean> hasSucceeded() {
+        return job.findSuccess().thenApply(success -> {
+            kept = success.flatMap(done -> done.run().result());
+            return success.isPresent();
+        });
+    }
+
     /** Returns whether {@link #begin} has recorded an attempt, so that the method must run. */
     boolean isAttempt() {
         return running != null;

@@ -103,7 +103,7 @@ public @interface Locked {
      *
      * <p>With {@code schedule}, the job succeeds once for each time of the method's {@code @Scheduled(cron)}. A call
      * belongs to the latest such time, or to the next one if that is up to 5 s away. It waits until the following time at
-     * most, and then gets a {@link LockBusyException}.
+     * most, and then gets a {@link LockBusyException}, unless the job has succeeded.
      *
      * <p>Checks and metrics expect a run in each period, unless the name of the lock has an expression.
      */

@@ -61,6 +61,9 @@ final class LockedInterceptor implements MethodInterceptor {
         Optional<SharedLease> held = ofThread.or(
                 () -> acquire(lock, method.maxWait(job)).map(lease -> new SharedLease(lease, request.part())));
         if (held.isEmpty()) {
+            if (Callbacks.join(method.isDoneWithoutLock(job))) {
+                return job.orElseThrow().earlierResult();
+            }
             Object skipped = method.notGranted(lock.name());
             return job.isPresent() ? job.get().earlierResult() : skipped;
         }

@@ -200,6 +200,13 @@ final class LockedMethod {
         };
     }
 
+    /** Returns whether a call whose lock was not granted is spared its failure, because its job has succeeded. */
+    CompletableFuture<Boolean> isDoneWithoutLock(Optional<JobCall> call) {
+        return call.isEmpty() || settings.skip()
+                ? CompletableFuture.completedFuture(false)
+                : call.get().hasSucceeded();
+    }
+
     /**
      * Returns the result of a call whose lock was not granted.
      *

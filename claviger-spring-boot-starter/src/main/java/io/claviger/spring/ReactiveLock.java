@@ -109,8 +109,15 @@ final class ReactiveLock {
         CompletableFuture<Optional<SharedLease>> granted = new CompletableFuture<>();
         predecessor().thenRun(() -> take(turns, granted));
         return Mono.fromFuture(granted, true)
-                .flatMapMany(turn -> turn.map(shared -> granted(shared, transaction))
-                        .orElseGet(() -> Flux.from(Mono.fromRunnable(() -> method.notGranted(lock.name())))));
+                .flatMapMany(
+                        turn -> turn.map(shared -> granted(shared, transaction)).orElseGet(this::notGranted));
+    }
+
+    private Flux<Object> notGranted() {
+        return Mono.fromFuture(method.isDoneWithoutLock(job))
+                .flatMapMany(isDone -> isDone
+                        ? Mono.justOrEmpty(job.orElseThrow().earlierResult())
+                        : Mono.fromRunnable(() -> method.notGranted(lock.name())));
     }
 
     private Flux<Object> granted(SharedLease shared, Consumer<SharedLease> transaction) {

@@ -76,6 +76,11 @@ class ScheduleTest {
         @Locked(value = "job", oncePer = "schedule")
         public void firstWorkingDay() {}
 
+        @Locked(value = "job", oncePer = "day", maxWait = "0s")
+        public String impatient(String result) {
+            return result;
+        }
+
         @Locked(value = "report/{#id}", oncePer = "day")
         public void report(int id) {}
 
@@ -159,6 +164,19 @@ class ScheduleTest {
         assertThatThrownBy(waiting::join)
                 .hasCauseInstanceOf(LockBusyException.class)
                 .hasMessageContaining("next scheduled time");
+    }
+
+    @Test
+    void O8_aCallThatGivesUpReturnsTheResultIfTheJobHasSucceeded() throws InterruptedException {
+        jobs.often().block();
+        jobs.impatient("first");
+        client.lock("job").acquire();
+        CompletableFuture<String> waiting = jobs.often().toFuture();
+        locks.advance(Duration.ofSeconds(4));
+        assertThat(waiting.join()).isEqualTo("done");
+        assertThat(jobs.impatient("second")).isEqualTo("first");
+        beans.now = Instant.parse("2026-01-02T12:00:00Z");
+        assertThatThrownBy(() -> jobs.impatient("third")).isInstanceOf(LockBusyException.class);
     }
 
     @Test
