@@ -88,6 +88,13 @@ class ScheduledJobsTest {
     }
 
     @Test
+    void O10_aSuspendedJobHandlesItsTerm() throws Exception {
+        String job = "trap 'exit 0' TERM; kill -STOP $$";
+        assertThat(claviger(124, "run", "--at-most", "200ms", "--grace", "1m", "job", "--", "sh", "-c", job))
+                .doesNotContain("KILL");
+    }
+
+    @Test
     void O11_theCheckEndsWithZeroOnlyIfItFindsJobsAndAllAreHealthy() throws Exception {
         assertThat(claviger(1, "once", "check")).contains("no periodic job");
         claviger(0, "run", "--once-per", RARE, "poll", "--", "true");

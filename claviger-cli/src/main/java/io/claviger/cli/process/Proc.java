@@ -27,6 +27,10 @@ final class Proc {
         boolean zombie() {
             return state.equals("Z");
         }
+
+        boolean stopped() {
+            return state.equals("T");
+        }
     }
 
     private Proc() {}

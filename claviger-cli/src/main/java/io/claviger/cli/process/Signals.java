@@ -3,8 +3,11 @@ package io.claviger.cli.process;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Handles and sends the signals that end a tool. Under a {@link Supervisor}, they arrive as its messages. */
 public final class Signals {
@@ -79,25 +82,28 @@ public final class Signals {
     }
 
     /**
-     * Sends a signal to a process. It is not an error if the process has already ended.
+     * Sends a signal to processes. It is not an error if a process has already ended.
      *
      * <p>The JDK can send only TERM and KILL. For other signals, this method calls the shell's {@code kill}, which
      * exists on every system.
      */
-    static void send(String signal, ProcessHandle target) {
+    static void send(String signal, ProcessHandle... targets) {
         if (signal.equals(Kind.TERM.name())) {
-            target.destroy();
+            List.of(targets).forEach(ProcessHandle::destroy);
             return;
         }
+        String pids = Arrays.stream(targets)
+                .map(target -> Long.toString(target.pid()))
+                .collect(Collectors.joining(" "));
         try {
-            new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + target.pid())
+            new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + pids)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start()
                     .waitFor();
         } catch (IOException e) {
             // The user wants the command to end, so TERM is better than no signal.
-            target.destroy();
+            List.of(targets).forEach(ProcessHandle::destroy);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -16,6 +16,7 @@ public final class Stopper {
     private final Duration killLimit;
     private final Consumer<String> say;
     private final Set<ProcessHandle> told = new HashSet<>();
+    private final Set<ProcessHandle> resumed = new HashSet<>();
     private boolean started;
     private boolean atOnce;
     private boolean killing;
@@ -71,6 +72,25 @@ public final class Stopper {
         }
         running.forEach(ProcessHandle::destroyForcibly);
         return true;
+    }
+
+    /**
+     * Sends CONT to the suspended processes that got TERM, which they handle only when they continue. Each gets it once.
+     * Call it only while the lock is held, because a process may go on with its work.
+     */
+    public void resume() {
+        ProcessHandle[] suspended =
+                told.stream().filter(Stopper::isSuspended).filter(resumed::add).toArray(ProcessHandle[]::new);
+        if (suspended.length > 0) {
+            Signals.send("CONT", suspended);
+        }
+    }
+
+    private static boolean isSuspended(ProcessHandle process) {
+        return process.isAlive()
+                && Proc.stat(Long.toString(process.pid()))
+                        .filter(Proc.Stat::stopped)
+                        .isPresent();
     }
 
     private static String seconds(Duration duration) {

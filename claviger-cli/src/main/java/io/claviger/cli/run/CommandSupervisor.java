@@ -170,6 +170,9 @@ final class CommandSupervisor {
                 stopper.killNow();
             }
             stoppable = stoppable && stopper.step(running);
+            if (!lost) {
+                stopper.resume();
+            }
             // A time limit never frees the lock of a process that KILL has not ended, such as one of another user.
             if (!stoppable && (!timedOut || lost || firstSignal.isPresent())) {
                 break;
