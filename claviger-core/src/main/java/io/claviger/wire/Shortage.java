@@ -13,8 +13,9 @@ public enum Shortage {
     /** The part of the memory that records may use. */
     RECORDS("The server's memory for records is full: new records are refused. Delete some."),
     /** The share of the memory that one address may use. Other addresses are served. */
-    SHARE("One host or identity has used up its share of the server's memory: its new locks and sessions are refused."
-            + " Find it with `claviger sessions`, or raise the heap with -Xmx.");
+    SHARE(
+            "One host or identity has used up its share of the server's memory: its new locks, sessions or records are refused."
+                    + " Find it with `claviger sessions` or `claviger history`, or raise the heap with -Xmx.");
 
     private final String message;
 

@@ -90,7 +90,15 @@ final class Fronts implements Service {
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
         this.status = new ServerStatus(
-                Version.number(), durability(config), System.nanoTime(), open, history, cluster, sequencer::isDiskFull);
+                Version.number(),
+                durability(config),
+                System.nanoTime(),
+                open,
+                history,
+                cluster,
+                sequencer::isDiskFull,
+                gate::isShareFull,
+                guard.memory());
         this.natives = new NativeSessions(gate, sessions::next, new OwnerKeys()::next, machineLoop, status);
         this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }

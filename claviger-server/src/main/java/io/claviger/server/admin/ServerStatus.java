@@ -3,6 +3,7 @@ package io.claviger.server.admin;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.history.History;
 import io.claviger.server.net.Front;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.Shortage;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -18,6 +19,8 @@ import java.util.stream.Stream;
  * @param history what happened to the locks
  * @param cluster answers requests about the cluster
  * @param diskFull returns whether the disk is full
+ * @param shareFull returns whether an identity was refused at its share lately
+ * @param memory the division of the heap
  */
 public record ServerStatus(
         String version,
@@ -26,7 +29,9 @@ public record ServerStatus(
         List<Front> fronts,
         History history,
         ClusterControl cluster,
-        BooleanSupplier diskFull) {
+        BooleanSupplier diskFull,
+        BooleanSupplier shareFull,
+        MemoryPlan memory) {
     /** Describes a server without a disk. */
     public ServerStatus(
             String version,
@@ -35,7 +40,16 @@ public record ServerStatus(
             List<Front> fronts,
             History history,
             ClusterControl cluster) {
-        this(version, durability, startedNanos, fronts, history, cluster, () -> false);
+        this(
+                version,
+                durability,
+                startedNanos,
+                fronts,
+                history,
+                cluster,
+                () -> false,
+                () -> false,
+                MemoryPlan.OF_PROCESS);
     }
 
     /** Returns the resources that are full. Must be called on the engine's thread. */
@@ -45,7 +59,7 @@ public record ServerStatus(
                     case DISK -> diskFull.getAsBoolean();
                     case MEMORY -> machine.isMemoryFull();
                     case RECORDS -> machine.areRecordsFull();
-                    case SHARE -> !machine.isMemoryFull() && machine.isShareFull();
+                    case SHARE -> !machine.isMemoryFull() && (machine.isShareFull() || shareFull.getAsBoolean());
                 })
                 .toList();
     }

@@ -17,8 +17,11 @@ import org.jspecify.annotations.Nullable;
  * guards it.
  */
 final class Share {
-    /** The records of jobs and pools need only this part of the reserve, so jobs still start when other writes are refused. */
-    private static final int PART_FOR_JOBS = 4;
+    /**
+     * The records of jobs and pools need only this part of the reserve, so jobs still start when other writes are refused. With
+     * less, a small server would report its records as full, and would not be ready.
+     */
+    private static final int PART_FOR_JOBS = 3;
 
     /** The approximate memory of a session that keeps the reply to a write. */
     private static final long WRITE_BYTES = 800;

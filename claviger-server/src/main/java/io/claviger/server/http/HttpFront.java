@@ -84,7 +84,7 @@ public final class HttpFront implements Front {
         this.console = console;
         this.ldlm = ldlm;
         this.loop = new MachineLoop(machineLoop);
-        this.requests = new LockRequests(gate, loop);
+        this.requests = new LockRequests(gate, loop, guard.memory());
         this.sessions = new RestSessions(loop, ldlm, config.ldlm().restSessionIdle());
     }
 
@@ -160,7 +160,7 @@ public final class HttpFront implements Front {
     }
 
     private Routes table() {
-        Bodies bodies = new Bodies(guard.backlog(), HttpLimits.ENGINE);
+        Bodies bodies = new Bodies(guard.backlog(), guard.memory().bodies(), HttpLimits.ENGINE);
         List<Api> apis = new ArrayList<>();
         apis.add(new RestApi(config, sessions, bodies, new ApiDescription(console.isPresent())));
         console.ifPresent(data -> {

@@ -141,7 +141,10 @@ final class RequestFilter {
     }
 
     private static void accept(Context context, Caller caller) {
-        Call.of(context).place().identified(caller);
+        if (!Call.of(context).place().identified(caller)) {
+            refuse(context.header("Connection", "close"), Refusal.TOO_MANY_CONNECTIONS);
+            return;
+        }
         Call.of(context).identified(caller);
         connection(context).setAttribute(PROVED_BY, Call.of(context).client());
     }

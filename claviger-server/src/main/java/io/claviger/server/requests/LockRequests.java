@@ -41,11 +41,12 @@ public final class LockRequests {
 
     // The fields below are confined to the engine's thread.
     private final Map<OwnerKey, Request> active = new HashMap<>();
-    private final EndedRequests ended = new EndedRequests(System::nanoTime, MemoryPlan.OF_PROCESS.endedRequests());
+    private final EndedRequests ended;
     private boolean closed;
 
     /** Creates the requests of a server. */
-    public LockRequests(Gate gate, MachineLoop loop) {
+    public LockRequests(Gate gate, MachineLoop loop, MemoryPlan memory) {
+        this.ended = new EndedRequests(System::nanoTime, memory.endedRequests());
         this.gate = gate;
         this.loop = loop;
     }

@@ -13,7 +13,7 @@ public final class Refusals {
 
     /** The error for the clients of gRPC and HTTP. */
     public static final String MESSAGE =
-            "the server has too many connections, in all or from this host. Nothing was done. Close some, or try again later";
+            "the server has too many connections, in all, from this host or of this identity. Nothing was done. Close some, or try again later";
 
     /** The error for an identity that has too many connections (A6). */
     public static final String OF_IDENTITY =

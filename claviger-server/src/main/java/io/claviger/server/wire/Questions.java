@@ -13,7 +13,6 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.access.Role;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.net.Front;
-import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -198,7 +197,7 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
                 lock.name(),
                 lock.capacity(),
                 lock.available(),
-                shown(fitting(lock.holders(), Questions::length, MemoryPlan.OF_PROCESS.page())),
+                shown(fitting(lock.holders(), Questions::length, server.memory().page())),
                 shown(lock.waiters()),
                 lock.waiting());
     }

@@ -109,6 +109,9 @@ class SharesTest {
         try (AccessServer server = start(true)) {
             assertThat(fillRecords(server, prefix))
                     .startsWith("billing has used up its share of the server's memory for records");
+            try (TestConnection ops = server.administer("ops")) {
+                assertThat(ops.status().full()).containsExactly("share");
+            }
             assertRunsAJob(server, "hr");
         }
         try (AccessServer server = start(true);

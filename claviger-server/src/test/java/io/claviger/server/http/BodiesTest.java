@@ -41,7 +41,7 @@ class BodiesTest {
     private Javalin app;
 
     private void start(Duration work) {
-        Bodies bodies = new Bodies(backlog, work);
+        Bodies bodies = new Bodies(backlog, LIMIT_BYTES / 2, work);
         app = Javalin.create(config -> {
                     config.routes.exception(
                             BadBodyException.class,

@@ -26,6 +26,10 @@ final class RestSession {
         return id;
     }
 
+    String identity() {
+        return owner.name();
+    }
+
     /** Returns whether a caller has the identity that opened this session. */
     boolean belongsTo(Caller caller) {
         return owner.isSameAs(caller);

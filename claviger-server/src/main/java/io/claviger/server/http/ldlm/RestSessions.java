@@ -2,6 +2,7 @@ package io.claviger.server.http.ldlm;
 
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.Reserve;
 import io.claviger.server.admin.DeniedException;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.HttpLimits;
@@ -14,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +45,9 @@ public final class RestSessions {
 
     /** The sessions by id, in the order of their last use. */
     private final Map<String, RestSession> open = Collections.synchronizedMap(new LinkedHashMap<>(16, 0.75f, true));
+
+    /** The number of sessions of each identity. Guarded by {@link #open}. */
+    private final Map<String, Integer> counts = new HashMap<>();
 
     private final SecureRandom random = new SecureRandom();
     private volatile @Nullable Future<?> checks;
@@ -80,25 +85,32 @@ public final class RestSessions {
 
     /**
      * Opens a session with a random secret id. Many scripts never end their sessions. So if there are too many, the new
-     * one replaces a session without locks, if possible one of the same identity. The result is empty if all have locks.
+     * one replaces a session without locks, of the same identity or of one that has more (A6). The result is empty if all
+     * have locks.
      *
      * @param ip the client's IP address, not its host name
      */
     CompletionStage<Optional<RestSession>> create(Caller caller, String ip) {
         synchronized (open) {
-            if (open.size() < HttpLimits.MAX_SESSIONS) {
+            int free = HttpLimits.MAX_SESSIONS - open.size();
+            if (free > 0 && (!caller.isNamed() || Reserve.isLeft(count(caller.name()), free))) {
                 return CompletableFuture.completedFuture(Optional.of(add(caller, ip)));
             }
         }
         List<RestSession> candidates = Stream.concat(
                         longestUnused(session -> session.belongsTo(caller), MAX_SEARCHED).stream(),
-                        longestUnused(any -> true, MAX_SEARCHED).stream())
+                        longestUnused(session -> count(session.identity()) > count(caller.name()), MAX_SEARCHED)
+                                .stream())
                 .toList();
         return ldlm.firstWithoutLocks(candidates, RestSession::ldlm)
                 .thenApply(found -> found.filter(RestSession::endIfUnused).map(replaced -> {
                     release(replaced);
                     return add(caller, ip);
                 }));
+    }
+
+    private int count(String identity) {
+        return counts.getOrDefault(identity, 0);
     }
 
     private List<RestSession> longestUnused(Predicate<RestSession> wanted, int most) {
@@ -115,7 +127,10 @@ public final class RestSessions {
         LdlmSession session = ldlm.newSession(caller, "LDLM REST client at " + ip, address, () -> {});
         RestSession opened =
                 new RestSession(HexFormat.of().formatHex(id), caller, session, idleNanos, System.nanoTime());
-        open.put(opened.id(), opened);
+        synchronized (open) {
+            open.put(opened.id(), opened);
+            counts.merge(caller.name(), 1, Integer::sum);
+        }
         return opened;
     }
 
@@ -153,7 +168,10 @@ public final class RestSessions {
 
     private CompletableFuture<Boolean> release(RestSession session) {
         CompletableFuture<Boolean> released = new CompletableFuture<>();
-        open.remove(session.id());
+        synchronized (open) {
+            open.remove(session.id());
+            counts.merge(session.identity(), -1, Integer::sum);
+        }
         loop.run(() -> session.ldlm().end(() -> released.complete(true)));
         return released;
     }

@@ -31,9 +31,6 @@ public final class Bodies {
     /** The server keeps a body three times: as bytes, as text and as a parsed request. */
     private static final int COPIES = 3;
 
-    /** The room for long bodies in progress, as a part of the backlog's limit. */
-    private static final int PART_OF_BACKLOG = 2;
-
     private final Backlog backlog;
     private final Duration work;
     private final int roomBytes;
@@ -49,11 +46,14 @@ public final class Bodies {
      */
     public record Rules(int maxBytes, Answer tooLarge, Answer truncated, Answer noRoom) {}
 
-    /** @param work how long the work on a request may take before it counts as waiting */
-    public Bodies(Backlog backlog, Duration work) {
+    /**
+     * @param limitBytes the room for long bodies in progress
+     * @param work how long the work on a request may take before it counts as waiting
+     */
+    public Bodies(Backlog backlog, long limitBytes, Duration work) {
         this.backlog = backlog;
         this.work = work;
-        this.roomBytes = (int) Math.min(Integer.MAX_VALUE, backlog.limitBytes() / PART_OF_BACKLOG);
+        this.roomBytes = (int) Math.min(Integer.MAX_VALUE, limitBytes);
         this.room = new Semaphore(roomBytes);
     }
 

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.engine.OwnerKey;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
+import io.claviger.server.AccessServer;
 import io.claviger.server.LdlmConfig;
+import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
@@ -13,17 +15,23 @@ import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.sequencer.SessionIds;
 import io.claviger.server.sequencer.VolatileSequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the expiry of REST sessions without a real clock. */
 class RestSessionTest {
@@ -102,6 +110,38 @@ class RestSessionTest {
 
         assertThat(first).extracting(RestSession::isEnded).containsExactly(false, false, true);
         sequencer.close();
+    }
+
+    @Test
+    void A6_anIdentityThatNeverEndsItsSessionsReplacesItsOwn(@TempDir Path folder) throws Exception {
+        AccessFile access = AccessFile.open(
+                Files.writeString(
+                        folder.resolve("access.yaml"), AccessServer.identity("billing") + AccessServer.identity("hr")),
+                false);
+        try (Sequencer sequencer = new VolatileSequencer(executor)) {
+            RestSessions sessions = new RestSessions(
+                    loop,
+                    new LdlmSessions(
+                            new Gate(sequencer, new History()),
+                            loop,
+                            new SessionIds()::next,
+                            new OwnerKeys()::next,
+                            LdlmConfig.DEFAULT),
+                    Duration.ofMinutes(10));
+            Function<String, RestSession> create = name -> sessions.create(
+                            Caller.of(access, rules -> rules.byName(name)).orElseThrow(), "192.0.2.1")
+                    .toCompletableFuture()
+                    .join()
+                    .orElseThrow();
+            RestSession ofHr = create.apply("hr");
+            RestSession ofBilling = create.apply("billing");
+            for (int i = 0; i < HttpLimits.MAX_SESSIONS * 9 / 10; i++) {
+                assertThat(create.apply("billing").identity()).isEqualTo("billing");
+            }
+            assertThat(List.of(ofBilling, ofHr, create.apply("hr")))
+                    .extracting(RestSession::isEnded)
+                    .containsExactly(true, false, false);
+        }
     }
 
     private static RestSession created(RestSessions sessions) {

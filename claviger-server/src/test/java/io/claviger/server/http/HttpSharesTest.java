@@ -1,0 +1,94 @@
+package io.claviger.server.http;
+
+import static io.claviger.server.AccessServer.identity;
+import static io.claviger.server.AccessServer.password;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.server.AccessServer;
+import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.security.Security;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what an identity that reaches a limit of a small server over HTTP leaves to itself and to others. */
+@Tag("full")
+class HttpSharesTest {
+    private final AccessServer server;
+
+    HttpSharesTest(@TempDir Path folder) {
+        server = new AccessServer(
+                folder,
+                new MemoryPlan(1 << 20),
+                Security.builder(),
+                config -> config.maxConnections(40),
+                identity("billing", "billing/*=lock,write"),
+                identity("hr", "hr/*=lock,write"));
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private ApiClient as(String identity) {
+        return new ApiClient(
+                URI.create("http://127.0.0.1:" + server.http().getPort()),
+                "Authorization",
+                "Bearer " + password(identity));
+    }
+
+    private String lock(String identity) {
+        return as(identity)
+                .put(ApiClient.newRequest(), "{'name':'" + identity + "/a'}")
+                .summary();
+    }
+
+    private ApiClient.Reply write(String identity) {
+        return as(identity)
+                .put(
+                        "record?key=" + identity + "/a",
+                        "1",
+                        "Idempotency-Key",
+                        UUID.randomUUID().toString());
+    }
+
+    @Test
+    void A6_manyWritesLeaveRoomForLocks() {
+        ApiClient.Reply reply;
+        do {
+            reply = write("billing");
+        } while (reply.status() == 204);
+        assertThat(reply.http().body()).contains("limit_reached", "writes with an Idempotency-Key");
+        assertThat(List.of(lock("billing"), lock("hr"))).containsOnly("200 held");
+        assertThat(write("hr").status()).isEqualTo(204);
+    }
+
+    @Test
+    void A6_leakedConnectionsLeaveRoomForAnotherIdentityAtTheAddress() throws IOException {
+        List<RawHttp> leaked = new ArrayList<>();
+        try {
+            int refused = 0;
+            for (int i = 0; i < 50 && refused < 2; i++) {
+                RawHttp next = new RawHttp(
+                        new Socket(server.http().getAddress(), server.http().getPort()));
+                leaked.add(next);
+                next.send("GET /api/v1/record?key=billing/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer "
+                        + password("billing") + "\r\n\r\n");
+                refused += next.reply().status() == 503 && next.isEnd() ? 1 : 0;
+            }
+            assertThat(refused).isEqualTo(2);
+            assertThat(lock("hr")).isEqualTo("200 held");
+        } finally {
+            leaked.forEach(RawHttp::close);
+        }
+    }
+}
