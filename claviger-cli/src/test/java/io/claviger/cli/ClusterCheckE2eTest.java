@@ -151,12 +151,15 @@ class ClusterCheckE2eTest {
         Program.Result piped =
                 Program.start(Map.of(), List.of("sh", "-c", status + healthy)).await();
         assertThat(piped.out()).isEqualTo("a\nb\nc\n");
-        assertThat(piped.err()).matches("versions: a %1$s, b %1$s, c %1$s\n".formatted(version));
+        assertThat(piped.err())
+                .matches("versions: a %1$s, b %1$s, c %1$s\n".formatted(version)
+                        + "lag: a \\d+, b \\d+, c \\d+\nHealthy nodes: 3 of 3. One more node may stop.\n");
 
         assertThat(Program.start(Map.of(), List.of("script", "-qec", status, "/dev/null"))
                         .await()
                         .out())
-                .matches("NODE +ADDRESS +STATE +VERSION\r\n([abc] +\\S+ +(leads|follows) +" + version + "\r\n){3}");
+                .matches("NODE +ADDRESS +STATE +LAG +VERSION\r\n([abc] +\\S+ +(leads|follows) +\\d+ +" + version
+                        + "\r\n){3}Healthy nodes: .*\r\n");
     }
 
     @Test

@@ -8,10 +8,7 @@ import io.claviger.client.AdminConnection.EndedException;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
-import io.claviger.engine.LockView;
-import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.OwnerKey;
-import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Denial;
@@ -221,8 +218,6 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private static final int NO_WAITERS = 0;
 
-    private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
-
     private final AdminServers servers;
 
     private RemoteAdmin(AdminServers servers) {
@@ -248,7 +243,7 @@ public final class RemoteAdmin implements AutoCloseable {
     public LockPage locks(String prefix, String after, int limit) {
         Response.Locks page =
                 (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
-        return new LockPage(page.locks().stream().map(RemoteAdmin::lock).toList(), page.more());
+        return new LockPage(page.locks().stream().map(AdminViews::lock).toList(), page.more());
     }
 
     /**
@@ -273,7 +268,7 @@ public final class RemoteAdmin implements AutoCloseable {
         List<Wait> cycle = found.suspectedCycle().stream()
                 .map(wait -> new Wait(wait.actor(), wait.name()))
                 .toList();
-        return found.locks().stream().findFirst().map(view -> new Report(lock(view), cycle));
+        return found.locks().stream().findFirst().map(view -> new Report(AdminViews.lock(view), cycle));
     }
 
     private Response.Locks readLock(String name, int maxWaiters) {
@@ -288,7 +283,7 @@ public final class RemoteAdmin implements AutoCloseable {
             long from = after;
             page = (Response.Sessions) ask(number -> new Request.ListSessions(number, from, MAX_PAGE));
             for (SessionView session : page.sessions()) {
-                each.accept(session(session));
+                each.accept(AdminViews.session(session));
                 after = session.id();
             }
         } while (page.more() && !page.sessions().isEmpty());
@@ -327,21 +322,7 @@ public final class RemoteAdmin implements AutoCloseable {
     /** Returns the state of the server. */
     public ServerStatus status() {
         Response.ServerState state = ((Response.Status) ask(Request.ReadStatus::new)).state();
-        return new ServerStatus(
-                state.version(),
-                Duration.ofNanos(state.uptimeNanos()),
-                state.durability(),
-                state.lastIndex(),
-                state.lastToken(),
-                state.locks(),
-                state.sessions(),
-                state.holders(),
-                state.waiters(),
-                state.ports().stream()
-                        .map(port -> new Front(port.protocol(), port.address(), port.connections()))
-                        .toList(),
-                state.heapUsed(),
-                state.heapMax());
+        return AdminViews.status(state);
     }
 
     /**
@@ -428,13 +409,25 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     /**
-     * Removes a node from the cluster.
+     * Removes a node from the cluster. If it leads, another node takes the lead first, as with {@link #lead}.
      *
      * @throws RejectedException if the node cannot be removed, with the reason; for example, if the nodes that work would be no majority
      * @throws UnavailableException if no response came. The message says if the members may have changed
      */
     public List<Node> remove(String node) {
         return nodesIn(new MemberRequests(servers).remove(node));
+    }
+
+    /**
+     * Moves the leadership to a node, and returns the nodes when it leads. Clients reconnect, as after any change of the leader. Nothing
+     * happens if the node leads already. <b>Blocks</b> during the election.
+     *
+     * @throws RejectedException if the node is not healthy or does not take the lead, if the members are changing, or if the leader is
+     *     older than 0.2.0
+     * @throws UnavailableException if no leader answers within about a minute. Repeating the call is harmless
+     */
+    public List<Node> lead(String node) {
+        return nodesIn(new MemberRequests(servers).lead(node));
     }
 
     /**
@@ -505,7 +498,7 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private long readNewestToken(String name) {
         List<Lock> found = readLock(name, NO_WAITERS).locks().stream()
-                .map(RemoteAdmin::lock)
+                .map(AdminViews::lock)
                 .toList();
         if (found.stream().anyMatch(lock -> lock.unlistedPermits() > 0)) {
             return status().lastToken();
@@ -525,45 +518,5 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private Response ask(LongFunction<Request> form) {
         return servers.query(form, ANSWER_NANOS);
-    }
-
-    private static Lock lock(LockView view) {
-        return new Lock(
-                view.name(),
-                view.capacity(),
-                view.available(),
-                view.holders().stream().map(RemoteAdmin::claim).toList(),
-                view.waiters().stream().map(RemoteAdmin::claim).toList(),
-                view.waiting());
-    }
-
-    private static Claim claim(ClaimView view) {
-        return new Claim(
-                view.session(),
-                view.label(),
-                view.permits(),
-                view.token() == 0 ? OptionalLong.empty() : OptionalLong.of(view.token()),
-                Duration.ofSeconds(view.seconds()),
-                left(view.leaseLeftNanos()),
-                view.revoked(),
-                Optional.of(view.actor()).filter(actor -> !actor.isEmpty()),
-                view.parked(),
-                view.kept(),
-                Optional.of(view.key()).filter(key -> !key.equals(HIDDEN)).map(OwnerKey::text));
-    }
-
-    private static Session session(SessionView view) {
-        return new Session(
-                view.id(),
-                view.label(),
-                view.kind() == SessionKind.CONNECTION,
-                view.attachment(),
-                Duration.ofNanos(view.ageNanos()),
-                left(view.leftNanos()),
-                view.claims());
-    }
-
-    private static Optional<Duration> left(long nanos) {
-        return nanos == Long.MAX_VALUE ? Optional.empty() : Optional.of(Duration.ofNanos(nanos));
     }
 }

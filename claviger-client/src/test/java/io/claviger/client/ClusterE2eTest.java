@@ -196,8 +196,7 @@ class ClusterE2eTest {
             assertThat(admin.letIn("d", members.get("d").toString())).hasSize(4);
             assertThatThrownBy(() -> admin.letIn("b", "-")).hasMessageContaining("is not an address");
             // The first node has founded the cluster, and leads it.
-            assertThatThrownBy(() -> admin.remove("a")).hasMessageContaining("leads the cluster");
-            assertThat(admin.remove("b")).extracting(RemoteAdmin.Node::name).containsExactlyInAnyOrder("a", "c", "d");
+            assertThat(admin.remove("a")).extracting(RemoteAdmin.Node::name).containsExactly("b", "c", "d");
             stop("b");
             stop("a");
             lease.renew();

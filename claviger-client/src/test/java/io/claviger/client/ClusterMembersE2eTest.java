@@ -111,6 +111,7 @@ class ClusterMembersE2eTest {
             assertThatThrownBy(() -> admin.remove("b"))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContainingAll("3 of 4 nodes", "node d does not answer, node e does not answer");
+            assertThatThrownBy(() -> admin.remove("a")).hasMessageContainingAll("no majority", "Nothing was changed");
             assertThat(admin.remove("e")).hasSize(4);
             assertThat(admin.remove("d")).extracting(Node::name).containsExactly("a", "b", "c");
         }
@@ -136,7 +137,7 @@ class ClusterMembersE2eTest {
     }
 
     @Test
-    void theRunningLeaderIsNeitherReplacedNorRemoved() throws Exception {
+    void theRunningLeaderIsNotReplaced() throws Exception {
         startAnywhere("a", "b", "c", "d");
         try (RemoteAdmin admin = administer()) {
             // The first node has founded the cluster, and leads it. A second node gets its name.
@@ -151,7 +152,6 @@ class ClusterMembersE2eTest {
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("node 'a' leads the cluster");
             assertThatThrownBy(() -> admin.letIn("a", "")).hasMessageContaining("node 'a' is a member already");
-            assertThatThrownBy(() -> admin.remove("a")).hasMessageContaining("node 'a' leads the cluster");
             assertThat(admin.nodes()).hasSize(4).first().isEqualTo(new Node("a", address.toString(), "leads"));
         }
     }

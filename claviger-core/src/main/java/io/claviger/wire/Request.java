@@ -3,6 +3,7 @@ package io.claviger.wire;
 import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A request from a client to a server. The first request of a connection is an {@link Opening}. All others are
@@ -139,6 +140,12 @@ public sealed interface Request {
         /** The start of the state of a node that is being added. Its progress follows. */
         public static final String JOINS = "joins: ";
 
+        /** Ends the refusal to remove or replace the leader. The name of a node that can lead follows. */
+        public static final String LEAD_FIRST = ". First run: claviger cluster lead ";
+
+        /** No name begins so. A server that cannot move the leadership refuses the request. */
+        private static final String LEAD = "lead:";
+
         /** No node can have this name. So a server that cannot cancel a change refuses the request. */
         private static final String CHANGE = "-";
 
@@ -162,6 +169,18 @@ public sealed interface Request {
             return remove(sequence, CHANGE);
         }
 
+        /** Returns the request that moves the leadership to a member. */
+        public static ManageNodes lead(long sequence, String node) {
+            return remove(sequence, LEAD + node);
+        }
+
+        /** Returns the member to which this request moves the leadership; empty for other requests. */
+        public Optional<String> nextLeader() {
+            return address.equals(REMOVE) && node.startsWith(LEAD)
+                    ? Optional.of(node.substring(LEAD.length()))
+                    : Optional.empty();
+        }
+
         /** Returns whether this request cancels a change. */
         public boolean isCancel() {
             return node.equals(CHANGE) && address.equals(REMOVE);
@@ -169,7 +188,7 @@ public sealed interface Request {
 
         /** Returns whether this request removes a member. */
         public boolean isRemoval() {
-            return address.equals(REMOVE) && !isCancel();
+            return address.equals(REMOVE) && !isCancel() && nextLeader().isEmpty();
         }
     }
 

@@ -146,11 +146,26 @@ public sealed interface Response {
      * @param version its version of Claviger; empty if that is unknown. Older servers send none
      * @param commit the commit of its build; empty if that is unknown
      * @param differs whether a comparison has found that its state differs from that of the majority
+     * @param lag how many of the leader's entries it lacks, or {@link #UNKNOWN_LAG}
+     * @param healthy whether it confirms changes and serves clients
+     * @param mayStop whether the other healthy nodes are a majority
      */
-    record Node(String name, String address, String state, String version, String commit, boolean differs) {
+    record Node(
+            String name,
+            String address,
+            String state,
+            String version,
+            String commit,
+            boolean differs,
+            long lag,
+            boolean healthy,
+            boolean mayStop) {
+        /** Stands for a lag that is unknown. */
+        public static final long UNKNOWN_LAG = -1;
+
         /** Describes a node of an unknown version. */
         public Node(String name, String address, String state) {
-            this(name, address, state, "", "", false);
+            this(name, address, state, "", "", false, UNKNOWN_LAG, false, false);
         }
     }
 

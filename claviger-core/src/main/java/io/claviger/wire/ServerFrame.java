@@ -161,6 +161,9 @@ public record ServerFrame(long applied, List<Response> responses) {
             out.writeText(node.version());
             out.writeText(node.commit());
             out.writeFlag(node.differs());
+            out.writeNumber(node.lag() + 1);
+            out.writeFlag(node.healthy());
+            out.writeFlag(node.mayStop());
             out.endPart(part);
         }
     }
@@ -305,7 +308,15 @@ public record ServerFrame(long applied, List<Response> responses) {
         for (Node node : nodes) {
             ByteReader part = in.readPart();
             detailed.add(new Node(
-                    node.name(), node.address(), node.state(), part.readText(), part.readText(), part.readFlag()));
+                    node.name(),
+                    node.address(),
+                    node.state(),
+                    part.readText(),
+                    part.readText(),
+                    part.readFlag(),
+                    part.readNumber() - 1,
+                    part.readFlag(),
+                    part.readFlag()));
         }
         return new Nodes(sequence, List.copyOf(detailed), problem);
     }

@@ -99,7 +99,8 @@ class FramesTest {
                             9,
                             10,
                             List.of("disk"))),
-            new Response.Nodes(9, List.of(new Response.Node("a", "h:1", "leads", "0.2.0", "abc", true)), ""),
+            new Response.Nodes(
+                    9, List.of(new Response.Node("a", "h:1", "leads", "0.2.0", "abc", true, 7, true, false)), ""),
             new Response.Comparison(10, 7, List.of(new Response.NodeDigest("a", "unknown", "ab", "why")), ""),
             new Response.Nodes(8, List.of(new Response.Node("a", "h:1", "leads")), "no"),
             new Response.History(

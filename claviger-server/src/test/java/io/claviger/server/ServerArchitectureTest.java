@@ -60,6 +60,26 @@ class ServerArchitectureTest {
     }
 
     @Test
+    void thePackagesOfTheClusterPointDownwards() {
+        LayeredArchitecture layers = layeredArchitecture()
+                .consideringOnlyDependenciesInLayers()
+                .layer("cluster")
+                .definedBy(ROOT + ".cluster");
+        for (String part : List.of("survey", "raft", "relay", "port")) {
+            layers = layers.layer(part).definedBy(ROOT + ".cluster." + part);
+        }
+        layers.whereLayer("cluster")
+                .mayNotBeAccessedByAnyLayer()
+                .whereLayer("survey")
+                .mayOnlyBeAccessedByLayers("cluster")
+                .whereLayer("relay")
+                .mayOnlyBeAccessedByLayers("cluster")
+                .whereLayer("raft")
+                .mayOnlyBeAccessedByLayers("cluster", "survey")
+                .check(SERVER);
+    }
+
+    @Test
     void onlyOnePackageUsesJRaft() {
         noClasses()
                 .that()

@@ -11,6 +11,7 @@ import io.claviger.cli.options.Command;
             "",
             "  claviger cluster status                     which node is the leader",
             "  claviger cluster check                      whether the states are equal",
+            "  claviger cluster lead b                     make b the leader",
             "  claviger cluster replace c                  after c has lost its disk",
             "  claviger cluster add d=lock4                a new node",
             "  claviger cluster remove d                   a node that you no longer need",
@@ -21,6 +22,7 @@ import io.claviger.cli.options.Command;
         subcommands = {
             ClusterStatusCommand.class,
             ClusterCheckCommand.class,
+            ClusterLeadCommand.class,
             ClusterAddCommand.class,
             ClusterReplaceCommand.class,
             ClusterRemoveCommand.class,

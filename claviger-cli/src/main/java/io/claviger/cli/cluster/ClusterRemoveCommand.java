@@ -12,7 +12,8 @@ import java.util.List;
         name = "remove",
         header = {"Remove a node from the cluster.", ""},
         usage = "claviger cluster remove [options] NODE",
-        description = "At least three nodes must remain, and a majority of them must work. Stop the node afterwards.")
+        description = "At least three nodes must remain, and a majority of them must work. A leader passes the"
+                + " leadership on first. Stop the node afterwards.")
 final class ClusterRemoveCommand extends NodesCommand {
     @Argument(label = "NODE")
     private String node = "";

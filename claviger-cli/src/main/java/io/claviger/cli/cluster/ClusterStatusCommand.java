@@ -13,24 +13,28 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code claviger cluster status}: shows the nodes of a cluster. */
 @Command(
         name = "status",
-        header = {"Show the nodes of the cluster, their versions, and which one is the leader.", ""},
+        header = {"Show the state of each node, and whether one more may stop.", ""},
         usage = "claviger cluster status [options]",
         description =
                 "Without a leader, it shows the nodes as a running one sees them, says why, and ends with status 125."
                         + " If the output is not a terminal, the table has the columns NODE, ADDRESS and STATE, and the"
-                        + " versions go to standard error.")
+                        + " rest goes to standard error.")
 final class ClusterStatusCommand extends ClusterAdminCommand {
-    private static final List<Column> COLUMNS = Stream.of("NODE", "ADDRESS", "STATE", "VERSION")
+    private static final List<Column> COLUMNS = Stream.of("NODE", "ADDRESS", "STATE", "LAG", "VERSION")
             .map(title -> new Column(title, Align.LEFT))
             .toList();
+
+    private static final int COLUMNS_FOR_SCRIPTS = 3;
 
     @OptionGroup
     private final JsonOption format = new JsonOption();
@@ -44,10 +48,30 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
         List<NodeDetails> nodes = admin.nodeDetails();
         boolean hasOldLeader = nodes.stream().allMatch(node -> node.version().isEmpty());
         print(hasOldLeader ? withVersionOfLeader(nodes, admin.status().version()) : nodes);
+        if (!format.json) {
+            PrintWriter to = columns() == Table.UNLIMITED ? err() : out();
+            to.println(
+                    hasOldLeader
+                            ? "The leader runs 0.1.0, which cannot tell whether a node may stop."
+                            : verdict(nodes));
+            to.flush();
+        }
         if (nodes.stream().anyMatch(NodeDetails::differs)) {
             complain("the states of the nodes differ. Run claviger cluster check, and see recovery.md in the manual");
         }
         return 0;
+    }
+
+    private static String verdict(List<NodeDetails> nodes) {
+        List<NodeDetails> healthy = nodes.stream().filter(NodeDetails::healthy).toList();
+        String count = "Healthy nodes: " + healthy.size() + " of " + nodes.size() + ". ";
+        if (healthy.stream().anyMatch(NodeDetails::mayStop)) {
+            return count + "One more node may stop.";
+        }
+        return count
+                + (nodes.stream().anyMatch(NodeDetails::mayStop)
+                        ? "Do not stop a healthy node: the majority needs them all."
+                        : "Do not stop any node: the healthy ones are no majority.");
     }
 
     /** Completes the list of a leader of 0.1.0, which knows only its own version. */
@@ -60,7 +84,10 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
                                 node.state(),
                                 Optional.of(version),
                                 Optional.empty(),
-                                false)
+                                false,
+                                node.lag(),
+                                node.healthy(),
+                                node.mayStop())
                         : node)
                 .toList();
     }
@@ -78,19 +105,28 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
         int width = columns();
         boolean isTerminal = width != Table.UNLIMITED;
         // Scripts, such as the Helm chart of 0.1.0, expect the state at the end of the line.
-        int shown = isTerminal ? COLUMNS.size() : COLUMNS.size() - 1;
+        int shown = isTerminal ? COLUMNS.size() : COLUMNS_FOR_SCRIPTS;
         Table table = new Table(COLUMNS.subList(0, shown), width);
         for (NodeDetails node : nodes) {
-            List<String> cells = List.of(node.name(), node.address(), node.state(), version(node));
+            List<String> cells = List.of(node.name(), node.address(), node.state(), lag(node), version(node));
             table.add(out(), cells.subList(0, shown));
         }
         table.finish(out());
         if (!isTerminal) {
-            err().println(TerminalText.of(nodes.stream()
-                    .map(node -> node.name() + " " + version(node))
-                    .collect(Collectors.joining(", ", "versions: ", ""))));
-            err().flush();
+            printColumn("versions: ", nodes, ClusterStatusCommand::version);
+            printColumn("lag: ", nodes, ClusterStatusCommand::lag);
         }
+    }
+
+    private void printColumn(String title, List<NodeDetails> nodes, Function<NodeDetails, String> cell) {
+        err().println(TerminalText.of(nodes.stream()
+                .map(node -> node.name() + " " + cell.apply(node))
+                .collect(Collectors.joining(", ", title, ""))));
+        err().flush();
+    }
+
+    private static String lag(NodeDetails node) {
+        return node.lag().isPresent() ? String.valueOf(node.lag().getAsLong()) : "unknown";
     }
 
     private static String version(NodeDetails node) {
@@ -106,6 +142,10 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
         row.addProperty("version", node.version().orElse(null));
         row.addProperty("commit", node.commit().orElse(null));
         row.addProperty("differs", node.differs());
+        row.addProperty(
+                "lag_entries", node.lag().isPresent() ? Long.valueOf(node.lag().getAsLong()) : null);
+        row.addProperty("healthy", node.healthy());
+        row.addProperty("may_stop", node.mayStop());
         return row;
     }
 }

@@ -2,7 +2,9 @@ package io.claviger.server.admin;
 
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -51,10 +53,45 @@ public interface ClusterControl {
         return List.of();
     }
 
-    /** Returns the last answer of a node; empty if it has not answered the last question. */
-    default Optional<Vitals> vitals(String node) {
+    /** Returns how many healthy nodes may stop. It is negative if they are no majority. */
+    default int spare() {
+        return 0;
+    }
+
+    /** Returns why this node confirms no changes or serves no clients; empty if it does both. Never blocks. */
+    default Optional<String> unready() {
         return Optional.empty();
     }
+
+    /** Returns the figures of this node; empty without a cluster. Never blocks. */
+    default Optional<OwnFigures> ownFigures() {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the metrics of this process in the text format of Prometheus. It needs neither a leader nor the disk.
+     *
+     * @param certificateExpiry when each certificate in use expires, by its purpose
+     */
+    default String nodeMetrics(Map<String, Instant> certificateExpiry) {
+        return NodeMetrics.text(ownFigures(), unready().isEmpty(), certificateExpiry);
+    }
+
+    /**
+     * The figures of this node.
+     *
+     * @param elections the terms with a leader that it has seen since its start
+     * @param lag the confirmed entries that it has heard of, and not stored
+     */
+    record OwnFigures(
+            String name,
+            boolean leads,
+            boolean hasLeader,
+            long term,
+            long elections,
+            long lag,
+            long diskNanos,
+            boolean diskFull) {}
 
     /**
      * The facts that only a node itself knows.
@@ -67,17 +104,16 @@ public interface ClusterControl {
     /**
      * A node of the cluster.
      *
-     * @param address the address for other nodes
+     * @param row its state, as {@code claviger cluster status} shows it
+     * @param answers whether it answers the leader
      * @param silentMillis how long ago the node answered the leader
      * @param entry the number of the last log entry that the node has confirmed
+     * @param vitals empty if it has not answered the last query
      */
-    record Node(String name, String address, boolean leads, long silentMillis, long entry) {
-        /** Without an answer for 2 s, a node counts as failed. It answers four times a second otherwise. */
-        private static final long FAILED_MILLIS = 2_000;
-
-        /** Returns whether the node answers the leader. */
-        public boolean answers() {
-            return silentMillis < FAILED_MILLIS;
+    record Node(
+            Response.Node row, boolean leads, boolean answers, long silentMillis, long entry, Optional<Vitals> vitals) {
+        public String name() {
+            return row.name();
         }
     }
 }

@@ -433,6 +433,7 @@ public final class Console {
                 nodes.stream()
                         .map(node -> Views.Node.of(node, newest, server.cluster()))
                         .toList(),
+                server.cluster().spare(),
                 Views.Happened.all(labels, server.history().newest("", Console::isAboutServers, 0, MAX_STARTS)),
                 server.history().metrics().rates().after(ratesAfter));
     }

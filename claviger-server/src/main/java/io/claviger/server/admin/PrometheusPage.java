@@ -86,6 +86,14 @@ public final class PrometheusPage {
         Gauge.builder("claviger.cluster.nodes.failed", cluster, nodes -> count(nodes, false))
                 .description("Nodes of the cluster that do not answer the leader")
                 .register(registry);
+        Gauge.builder("claviger.cluster.nodes.unhealthy", cluster, nodes -> (double) nodes.nodes().stream()
+                        .filter(node -> !node.row().healthy())
+                        .count())
+                .description("Nodes that do not confirm changes, or do not serve clients")
+                .register(registry);
+        Gauge.builder("claviger.cluster.nodes.spare", cluster, ClusterControl::spare)
+                .description("Healthy nodes that may stop; negative if they are no majority")
+                .register(registry);
         for (Front front : server.fronts()) {
             Gauge.builder("claviger.connections", front, Front::connections)
                     .description("Open connections")

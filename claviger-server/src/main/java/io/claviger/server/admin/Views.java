@@ -229,6 +229,7 @@ final class Views {
             long heapUsedBytes,
             long heapMaxBytes,
             List<Node> nodes,
+            int spareNodes,
             List<Happened> events,
             List<LockRates.Second> rates) {}
 
@@ -245,12 +246,14 @@ final class Views {
             @Nullable Boolean diskFull,
             @Nullable String version,
             @Nullable String commit,
-            boolean differs) {
+            boolean differs,
+            String state,
+            boolean healthy) {
         static Node of(ClusterControl.Node node, long newestEntry, ClusterControl cluster) {
-            Optional<ClusterControl.Vitals> vitals = cluster.vitals(node.name());
+            Optional<ClusterControl.Vitals> vitals = node.vitals();
             return new Node(
                     node.name(),
-                    node.address(),
+                    node.row().address(),
                     node.leads(),
                     node.answers(),
                     node.silentMillis() / MILLIS_PER_SECOND,
@@ -265,7 +268,9 @@ final class Views {
                     vitals.map(ClusterControl.Vitals::commit)
                             .filter(commit -> !commit.isEmpty())
                             .orElse(null),
-                    cluster.differing().contains(node.name()));
+                    cluster.differing().contains(node.name()),
+                    node.row().state(),
+                    node.row().healthy());
         }
     }
 

@@ -3,11 +3,15 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
-import io.claviger.server.admin.ClusterControl.Vitals;
 import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import io.claviger.server.cluster.raft.RaftLog;
+import io.claviger.server.cluster.raft.SnapshotStep;
 import io.claviger.server.cluster.raft.StateChecks;
 import io.claviger.server.cluster.relay.Tunnels;
+import io.claviger.server.cluster.survey.NodeSurvey;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.history.History;
@@ -15,7 +19,6 @@ import io.claviger.server.history.SharedHistory;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.ClusterDirectory;
 import io.claviger.server.sequencer.Sequencer;
-import io.claviger.wire.Version;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.Closeable;
@@ -33,6 +36,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,16 +50,9 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private static final long RETRY_MILLIS = 300;
     private static final long WATCH_MILLIS = 500;
 
-    /** Without a leader, a node logs the reason every 10 s. */
-    private static final int WATCHES_PER_WARNING = 20;
-
-    private static final String EVENTS = "events ";
-    private static final int EVENTS_SECONDS = 5;
+    private static final NodeQuery<String, String> EVENTS = new NodeQuery<>("events ", 5, Codec.TEXT, Codec.TEXT);
     private static final long CLOSE_SECONDS = 5;
     private static final Logger log = LoggerFactory.getLogger(ClusterNode.class);
-
-    /** A node that has not heard from the leader for this long closes the connections to it. */
-    private final long silenceMillis;
 
     private final Roles roles;
     private final Duration keptLease;
@@ -68,17 +65,18 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     private final StateChecks checks;
     private final NodeSurvey survey;
     private final Tunnels tunnels;
-    private final long startedNanos = System.nanoTime();
+    private final ClusterControl control;
     private final ScheduledExecutorService turns =
             Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "claviger-cluster"));
-    private final CompletableFuture<Void> complete = new CompletableFuture<>();
+
     private final Consumer<Throwable> halt;
     private volatile boolean closed;
 
-    private int watchesWithoutLeader;
+    /** Null unless this node leads, and is ready for clients. */
+    private volatile @Nullable Sequencer sequencer;
 
     /** The leader to which this node passes its clients on; empty if there is none. */
-    private String followed = "";
+    private volatile String followed = "";
 
     /** Tells a server that it leads or follows. One thread calls the methods. */
     public interface Roles {
@@ -123,28 +121,57 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             Roles roles,
             Consumer<Throwable> halt)
             throws IOException {
+        this(config, path, CallerLog::open, ports, keptLease, machineLoop, history, roles, halt);
+    }
+
+    /** Starts a node whose journal is on a disk of the caller's choice. */
+    ClusterNode(
+            ClusterConfig config,
+            Path path,
+            RaftLog.Journals journals,
+            Supplier<String> ports,
+            Duration keptLease,
+            EventExecutor machineLoop,
+            History history,
+            Roles roles,
+            Consumer<Throwable> halt)
+            throws IOException {
         this.roles = roles;
-        this.silenceMillis = config.electionTimeout().toMillis() + WATCH_MILLIS;
+
         this.halt = halt;
         this.keptLease = keptLease;
         this.machineLoop = machineLoop;
         this.history = history;
         this.directory = ClusterDirectory.open(path, config.node());
         this.state = new LoggedState(halt);
-        // The log reports elections as soon as it is open, but this object is not complete yet.
+        // The log reports elections as soon as it is open, but the start can still fail then.
+        CompletableFuture<Void> complete = new CompletableFuture<>();
         turns.execute(complete::join);
+        Runnable undo = () -> {};
         try {
-            this.membership =
-                    new Membership(config, directory, CallerLog::open, ports, this::answer, state, new Changes());
-            this.entries = membership.log();
+            NodePort port = NodePort.of(config, directory.peer());
+            undo = port::close;
+            this.entries =
+                    new RaftLog(directory.log(), journals, SnapshotStep.Listener.NONE, port, state, new Changes());
+            undo = entries::close;
+            this.membership = new Membership(config, directory, entries, ports, state);
             this.checks = new StateChecks(directory.peer(), entries);
-            this.survey = new NodeSurvey(config, membership, checks, this::report);
+            this.survey = new NodeSurvey(
+                    config,
+                    entries,
+                    new NodeSurvey.Local(membership::card, this::obstacle, checks::differing, this::write));
+            this.control = new NodeControl(
+                    survey, new MemberChanges(config, membership, entries, survey, this::write), checks);
             this.tunnels = new Tunnels(entries.port(), roles::front);
+            entries.queries().on(EVENTS, history::exchange);
+            membership.open();
+            survey.start();
             checks.start();
             turns.execute(this::createClusterIfDue);
             turns.scheduleWithFixedDelay(guarded(this::watch), WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
             complete.complete(null);
         } catch (IOException | RuntimeException failed) {
+            undo.run();
             directory.close();
             turns.shutdownNow();
             complete.complete(null);
@@ -154,6 +181,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     private void createClusterIfDue() {
         if (!closed && !membership.createClusterIfDue()) {
+            guarded(() -> membership.explainWaiting(survey::nextStep)).run();
             turns.schedule(this::createClusterIfDue, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
@@ -168,6 +196,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         @Override
         public void following() {
             turn(() -> {
+                sequencer = null;
                 state.follow();
                 followed = "";
                 roles.follow("");
@@ -210,9 +239,9 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             }
             entries.settle();
             log.info("This node leads the cluster");
-            Sequencer sequencer = Recovery.lead(machineLoop, entries, state, keptLease, history);
-            membership.changes().leadWith(sequencer);
-            roles.lead(sequencer, survey);
+            Sequencer leading = Recovery.lead(machineLoop, entries, state, keptLease, history);
+            sequencer = leading;
+            roles.lead(leading, control);
         } catch (IOException | RuntimeException failed) {
             log.error("This node cannot lead the cluster", failed);
             entries.passLeadershipOn();
@@ -254,29 +283,28 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
                 .orElseThrow(() -> new IOException("the leader " + peer + " is not a member"));
     }
 
-    /** Answers the questions of other nodes that are not about the members. */
-    private String answer(String question) {
-        complete.join();
-        if (question.equals(NodeReport.QUESTION)) {
-            return report().encode();
+    /** Returns why this node serves no client although it has a leader. */
+    private Optional<String> obstacle() {
+        if (entries.leads()) {
+            return sequencer == null ? Optional.of("does not serve yet") : Optional.empty();
         }
-        if (question.equals(NodeReport.FIRST_QUESTION)) {
-            return report().encodeFirstForm();
-        }
-        return question.startsWith(EVENTS)
-                ? history.exchange(question.substring(EVENTS.length()))
-                : checks.answer(question).orElse(NodeReport.UNKNOWN_QUESTION);
+        return followed.equals(entries.leader()) ? roles.problem() : Optional.of("is not connected to the leader");
     }
 
-    private NodeReport report() {
-        Vitals vitals = new Vitals(
-                System.nanoTime() - startedNanos,
-                entries.diskNanos(),
-                entries.isDiskFull(),
-                Version.number(),
-                Version.commit().orElse(""));
-        return new NodeReport(
-                membership.card(), entries.silentMillis() > silenceMillis ? "" : entries.leader(), vitals);
+    /** Appends an entry that changes nothing. */
+    private CompletionStage<?> write() {
+        Sequencer leading = sequencer;
+        return leading == null
+                ? CompletableFuture.failedFuture(new RejectedExecutionException("this node does not lead"))
+                : leading.confirmChange();
+    }
+
+    RaftLog log() {
+        return entries;
+    }
+
+    NodeSurvey survey() {
+        return survey;
     }
 
     /** Connects to a front of the leader through its port for nodes. */
@@ -290,12 +318,12 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     /** Returns what this node knows about the nodes of its cluster, also without a leader. */
     public ClusterControl control() {
-        return survey;
+        return control;
     }
 
     /** Returns why this node serves no client, as one line. Never blocks. */
     public String outage() {
-        return survey.outage();
+        return survey.latest().outage();
     }
 
     @Override
@@ -310,7 +338,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
 
     @Override
     public String send(ServerAddress node, String message) throws IOException {
-        return entries.ask(node, EVENTS + message, EVENTS_SECONDS);
+        return entries.queries().ask(node, EVENTS, message);
     }
 
     /**
@@ -325,15 +353,8 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             halt.accept(new IOException("the log of the cluster has ended"));
             return;
         }
-        String leader = entries.leader();
-        watchesWithoutLeader = leader.isEmpty() ? watchesWithoutLeader + 1 : 0;
-        if (watchesWithoutLeader % WATCHES_PER_WARNING == WATCHES_PER_WARNING - 1
-                && !entries.members().isEmpty()) {
-            membership.explainMissingLeader();
-        }
-        if (leader.isEmpty() || entries.silentMillis() > silenceMillis) {
-            // Keeps the explanation for clients up to date.
-            survey.refresh();
+        String leader = survey.leader();
+        if (leader.isEmpty()) {
             if (!followed.isEmpty()) {
                 log.warn("This node does not hear from the leader");
                 followed = "";

@@ -6,7 +6,9 @@ import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.raft.MemberChange;
 import io.claviger.server.cluster.raft.MemberChanger;
 import io.claviger.server.cluster.raft.RaftLog;
-import io.claviger.server.sequencer.Sequencer;
+import io.claviger.server.cluster.survey.Card;
+import io.claviger.server.cluster.survey.Census;
+import io.claviger.server.cluster.survey.NodeSurvey;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
 import java.io.IOException;
@@ -15,17 +17,18 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds, replaces and removes members for an administrator, one at a time. A change continues if its client goes away, and
- * the same request then waits for it. Thread-safe.
+ * Changes the members or the leader for an administrator, one change at a time. A change continues if its client goes
+ * away, and the same request then waits for it. Thread-safe.
  */
 final class MemberChanges {
     /** A stopped change ends within two election timeouts, unless the new node is still being invited. */
@@ -37,7 +40,8 @@ final class MemberChanges {
     private final Membership membership;
     private final RaftLog entries;
     private final AtomicReference<@Nullable Running> running = new AtomicReference<>();
-    private volatile @Nullable Sequencer sequencer;
+    private final NodeSurvey survey;
+    private final Supplier<CompletionStage<?>> write;
 
     /** A request that is being carried out. It ends with the problem, or with an empty text. */
     private record Running(ManageNodes request, MemberChange change, CompletableFuture<String> result) {
@@ -46,26 +50,25 @@ final class MemberChanges {
         }
 
         String text() {
+            if (request.nextLeader().isPresent()) {
+                return "node '" + request.nextLeader().get() + "' takes the lead";
+            }
             return "node '" + request.node() + "' is being " + (request.isRemoval() ? "removed" : "added");
         }
     }
 
-    MemberChanges(ClusterConfig config, Membership membership) {
+    /** {@code write} appends an entry that changes nothing. */
+    MemberChanges(
+            ClusterConfig config,
+            Membership membership,
+            RaftLog entries,
+            NodeSurvey survey,
+            Supplier<CompletionStage<?>> write) {
         this.config = config;
         this.membership = membership;
-        this.entries = membership.log();
-    }
-
-    /** Notes the sequencer with which this node leads now. */
-    void leadWith(Sequencer leading) {
-        sequencer = leading;
-    }
-
-    private CompletionStage<?> write() {
-        Sequencer leading = sequencer;
-        return leading == null
-                ? CompletableFuture.failedFuture(new RejectedExecutionException("this node does not lead"))
-                : leading.confirmChange();
+        this.entries = entries;
+        this.survey = survey;
+        this.write = write;
     }
 
     /** Changes the members as an administrator wants. Returns the problem, or an empty text. <b>Blocks.</b> */
@@ -76,7 +79,7 @@ final class MemberChanges {
         if (request.isCancel()) {
             return cancel();
         }
-        Running own = new Running(request, new MemberChange(System::nanoTime, this::write), new CompletableFuture<>());
+        Running own = new Running(request, new MemberChange(System::nanoTime, write), new CompletableFuture<>());
         Running other = running.compareAndExchange(null, own);
         if (other != null) {
             return other.isFor(request)
@@ -130,7 +133,9 @@ final class MemberChanges {
 
     private String carryOut(ManageNodes request, MemberChange change) {
         try {
-            if (request.isRemoval()) {
+            if (request.nextLeader().isPresent()) {
+                lead(request.nextLeader().get());
+            } else if (request.isRemoval()) {
                 remove(request.node(), change);
             } else {
                 letIn(request.node(), request.address(), change);
@@ -145,16 +150,43 @@ final class MemberChanges {
         }
     }
 
+    /** A transfer interrupts the service even if it fails, so only a healthy node is tried. */
+    private void lead(String node) throws IOException {
+        List<Member> members = entries.members();
+        Member next = members.stream()
+                .filter(member -> member.node().equals(node))
+                .findFirst()
+                .orElseThrow(() -> new IOException("there is no node '" + node + "'. The nodes are "
+                        + members.stream().map(Member::node).collect(Collectors.joining(", "))));
+        if (next.peer().equals(entries.leader())) {
+            return;
+        }
+        Census census = survey.fresh();
+        for (Response.Node row : census.rows()) {
+            if (row.name().equals(node) && !row.healthy()) {
+                throw new IOException("node '" + node + "' cannot lead, because it is not healthy: " + row.state());
+            }
+        }
+        if (census.spare() < 0) {
+            throw new IOException(
+                    "the healthy nodes are no majority, so an election could fail. See claviger cluster status");
+        }
+        log.info("An administrator moves the leadership to node {}", node);
+        if (!entries.passLeadershipTo(next)) {
+            throw new IOException("node '" + node + "' has not taken the lead. Read its log, and try again");
+        }
+    }
+
     private void remove(String node, MemberChange change) throws IOException {
         List<Member> known = entries.members();
         List<Member> others = without(node, known);
         if (others.size() == known.size()) {
             throw new IOException("there is no node '" + node + "'");
         }
-        requireFollower(node);
         if (others.size() < ClusterConfig.LEAST_NODES) {
             throw new IOException("a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first");
         }
+        requireFollower(node);
         entries.changer().replace(known, others, change);
         log.info("Node {} no longer belongs to the cluster", node);
     }
@@ -166,7 +198,12 @@ final class MemberChanges {
     private void requireFollower(String node) throws IOException {
         if (node.equals(config.node())) {
             throw new IOException(
-                    "node '" + node + "' leads the cluster. Restart it, so that another node leads, and try again");
+                    "node '" + node + "' leads the cluster"
+                            + survey.fresh()
+                                    .successor()
+                                    .map(next -> ManageNodes.LEAD_FIRST + next)
+                                    .orElse(
+                                            ", and the other healthy nodes would be no majority. Nothing was changed. See claviger cluster status"));
         }
     }
 

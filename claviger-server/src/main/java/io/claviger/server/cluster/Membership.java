@@ -3,9 +3,10 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
-import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import io.claviger.server.cluster.raft.RaftLog;
-import io.claviger.server.cluster.raft.SnapshotStep;
+import io.claviger.server.cluster.survey.Card;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.durable.Recovery;
 import io.claviger.server.log.ClusterDirectory;
@@ -13,18 +14,14 @@ import io.claviger.server.security.RareMessage;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,23 +40,18 @@ final class Membership {
     /** After this many attempts without an invitation, a new node logs that an administrator must add it. */
     private static final int PATIENCE = 10;
 
-    static final int ANSWER_SECONDS = 2;
-
     /** A node prepares its files before it answers that it joins. */
-    private static final int JOIN_SECONDS = 20;
+    private static final NodeQuery<UUID, String> JOIN =
+            new NodeQuery<>("join ", 20, new Codec<>(UUID::toString, UUID::fromString), Codec.TEXT);
 
-    private static final String CARD = "card";
-    private static final String JOIN = "join ";
     private static final String OK = "ok";
     private static final Logger log = LoggerFactory.getLogger(Membership.class);
 
     private final ClusterConfig config;
     private final ClusterDirectory directory;
     private final Supplier<String> ports;
-    private final UnaryOperator<String> otherAnswers;
     private final LoggedState state;
     private final RaftLog entries;
-    private final MemberChanges changes;
 
     private final UUID newGroup = UUID.randomUUID();
     private final RareMessage obstacle = new RareMessage();
@@ -72,44 +64,34 @@ final class Membership {
     /** Null until this node belongs to a cluster. */
     private volatile @Nullable Moves moves;
 
-    /**
-     * Opens the log of this node, and continues with its cluster if it belongs to one.
-     *
-     * @param ports returns this server's addresses for clients
-     * @param otherAnswers answers the questions of other nodes that are not about the members
-     * @throws IOException if the log cannot be used, or the port for other nodes is in use
-     */
+    /** Creates the membership, and answers its queries. {@code ports} returns this server's addresses for clients. */
     Membership(
             ClusterConfig config,
             ClusterDirectory directory,
-            RaftLog.Journals journals,
+            RaftLog entries,
             Supplier<String> ports,
-            UnaryOperator<String> otherAnswers,
-            LoggedState state,
-            RaftLog.Elections elections)
-            throws IOException {
+            LoggedState state) {
         this.config = config;
         this.directory = directory;
+        this.entries = entries;
         this.ports = ports;
-        this.otherAnswers = otherAnswers;
         this.state = state;
-        NodePort port = NodePort.of(config, directory.peer());
-        try {
-            this.entries = new RaftLog(directory.log(), journals, SnapshotStep.Listener.NONE, port, state, elections);
-        } catch (IOException | RuntimeException unusable) {
-            port.close();
-            throw unusable;
-        }
-        this.changes = new MemberChanges(config, this);
-        try {
-            entries.listen(this::answer);
-            if (directory.group().isPresent()) {
-                entries.resume(directory.group().get());
-                followMoves(directory.group().get());
-            }
-        } catch (IOException unusable) {
-            entries.close();
-            throw unusable;
+        entries.queries().on(Card.QUERY, none -> card());
+        entries.queries().on(JOIN, this::join);
+    }
+
+    /**
+     * Opens the port, and continues with the cluster if this node belongs to one. <b>Blocks.</b>
+     *
+     * @throws IOException if the log cannot be used, or the port is in use
+     */
+    void open() throws IOException {
+        // Read first: once the port is open, an invitation can set the group.
+        Optional<UUID> group = directory.group();
+        entries.listen();
+        if (group.isPresent()) {
+            entries.resume(group.get());
+            followMoves(group.get());
         }
     }
 
@@ -133,14 +115,6 @@ final class Membership {
         }
     }
 
-    RaftLog log() {
-        return entries;
-    }
-
-    MemberChanges changes() {
-        return changes;
-    }
-
     // ------------------------------------------------------------------------------------------ questions
 
     Card card() {
@@ -161,31 +135,9 @@ final class Membership {
                         .collect(Collectors.joining(","));
     }
 
-    /** Asks a node for its card. <b>Blocks</b> for 2 seconds at most. */
+    /** Asks a node for its card. <b>Blocks</b> for seconds. */
     Card ask(ServerAddress node) throws IOException {
-        return Card.decode(entries.ask(node, CARD, ANSWER_SECONDS));
-    }
-
-    private String answer(String question) {
-
-        if (question.equals(CARD)) {
-            return card().encode();
-        }
-        if (question.startsWith(JOIN)) {
-            return join(UUID.fromString(question.substring(JOIN.length())));
-        }
-        if (question.equals(Diagnosis.MEMBERS)) {
-            return diagnosis().members();
-        }
-        if (question.equals(Diagnosis.DISK_HANGS)) {
-            return String.valueOf(entries.isDiskHanging());
-        }
-        if (question.startsWith(Diagnosis.QUESTION)) {
-            return diagnosis().answer(question);
-        }
-        Moves search = moves;
-        return (search == null ? Optional.<String>empty() : search.answer(question))
-                .orElseGet(() -> otherAnswers.apply(question));
+        return entries.queries().ask(node, Card.QUERY);
     }
 
     /** Lets a cluster add this node. Returns {@value #OK}, or the reason why not. */
@@ -224,21 +176,20 @@ final class Membership {
                 // An earlier attempt has founded it.
                 return createCluster();
             }
-            Map<ServerAddress, Card> others = new LinkedHashMap<>();
+            List<Card> cards = new ArrayList<>();
             IOException silent = null;
             for (ServerAddress address : config.members().values()) {
                 try {
                     if (!address.equals(config.address())) {
-                        others.put(address, ask(address));
+                        cards.add(ask(address));
                     }
                 } catch (IOException failed) {
                     silent = silent == null ? failed : silent;
                 }
             }
-            List<Card> cards =
-                    Stream.concat(Stream.of(card()), others.values().stream()).toList();
+            cards.add(0, card());
             if (cards.stream().anyMatch(Card::isInGroup)) {
-                explainWaiting(others);
+                waited++;
             } else if (silent != null) {
                 throw silent;
             } else if (creator(cards).equals(config.node())) {
@@ -258,10 +209,13 @@ final class Membership {
         return true;
     }
 
-    /** Logs what this node waits for, now that a cluster exists without it. <b>Blocks.</b> */
-    private void explainWaiting(Map<ServerAddress, Card> cards) throws IOException {
-        if (++waited > PATIENCE && directory.group().isEmpty() && obstacle.isDue()) {
-            log.warn(diagnosis().ofNewNode(cards));
+    /** Logs what this node waits for, if a cluster has existed without it for a while. <b>Blocks.</b> */
+    void explainWaiting(Supplier<String> nextStep) {
+        if (waited > PATIENCE && directory.group().isEmpty() && obstacle.isDue()) {
+            String step = nextStep.get();
+            if (directory.group().isEmpty()) {
+                log.warn(step);
+            }
         }
     }
 
@@ -333,25 +287,9 @@ final class Membership {
         return members;
     }
 
-    /** Logs the reasons for which the cluster has no leader, or this node does not find it. Returns at once. */
-    void explainMissingLeader() {
-        CompletableFuture.supplyAsync(diagnosis()::ofMember, task -> new Thread(task, "claviger-members").start())
-                .thenAccept(reasons -> {
-                    // Asking silent nodes takes seconds, in which an election may have succeeded.
-                    if (entries.leader().isEmpty()) {
-                        log.warn(reasons);
-                    }
-                });
-    }
-
-    private Diagnosis diagnosis() {
-        return new Diagnosis(config, this);
-    }
-
     /** Makes a node wait for this cluster to add it. */
     void invite(ServerAddress node) throws IOException {
-        String answer =
-                entries.ask(node, JOIN + directory.group().map(UUID::toString).orElseThrow(), JOIN_SECONDS);
+        String answer = entries.queries().ask(node, JOIN, directory.group().orElseThrow());
         if (!answer.equals(OK)) {
             throw new IOException(answer);
         }

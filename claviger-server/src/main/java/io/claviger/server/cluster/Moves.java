@@ -3,6 +3,9 @@ package io.claviger.server.cluster;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodeQueries;
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import io.claviger.server.cluster.raft.MemberNetwork;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.security.RareMessage;
@@ -34,22 +37,25 @@ final class Moves {
     /** While there is a leader, a node that has moved repeats its address after this many rounds. */
     private static final int ROUNDS_PER_REPEAT = 5;
 
-    private static final int ANSWER_SECONDS = 2;
+    private static final NodeQuery<NodeQuery.None, Identity> WHO =
+            NodeQuery.of("who", new Codec<>(Identity::encode, Identity::decode));
 
     /** A node asks two addresses before it answers an announcement. */
-    private static final int ANNOUNCE_SECONDS = 3 * ANSWER_SECONDS;
+    private static final NodeQuery<Announcement, String> AT = new NodeQuery<>(
+            "at ", 3 * NodeQuery.ANSWER_SECONDS, new Codec<>(Announcement::encode, Announcement::decode), Codec.TEXT);
 
-    private static final String WHO = "who";
-    private static final String AT = "at ";
     private static final String OK = "ok";
     private static final String TWIN = "twin ";
     private static final Logger log = LoggerFactory.getLogger(Moves.class);
 
     /** A running node. The process tells two copies of a directory from two names of one address. */
     private record Identity(String group, String peer, String process) {
-        static Optional<Identity> decode(String text) {
+        static Identity decode(String text) {
             String[] parts = text.split("\n", -1);
-            return parts.length == 3 ? Optional.of(new Identity(parts[0], parts[1], parts[2])) : Optional.empty();
+            if (parts.length != 3) {
+                throw new IllegalArgumentException("not the identity of a node");
+            }
+            return new Identity(parts[0], parts[1], parts[2]);
         }
 
         String encode() {
@@ -58,6 +64,17 @@ final class Moves {
 
         boolean isSameMember(Identity other) {
             return group.equals(other.group) && peer.equals(other.peer);
+        }
+    }
+
+    private record Announcement(ServerAddress address, Identity node) {
+        static Announcement decode(String text) {
+            String[] parts = text.split(" ", 2);
+            return new Announcement(ServerAddress.parse(parts[0]), Identity.decode(parts[1]));
+        }
+
+        String encode() {
+            return address + " " + node.encode();
         }
     }
 
@@ -81,6 +98,8 @@ final class Moves {
         this.self = new Identity(group.toString(), peer, UUID.randomUUID().toString());
         this.network = network;
         this.halt = halt;
+        network.queries().on(WHO, none -> self);
+        network.queries().on(AT, told -> announced(told.node, told.address));
     }
 
     /** Returns the address with which this node joined, if it has another one now. */
@@ -97,7 +116,7 @@ final class Moves {
 
     private Optional<Identity> identityAt(ServerAddress address) {
         try {
-            return Identity.decode(network.ask(address, WHO, ANSWER_SECONDS));
+            return Optional.of(network.queries().ask(address, WHO));
         } catch (IOException silent) {
             return Optional.empty();
         }
@@ -120,7 +139,7 @@ final class Moves {
             throw twinAt(twin.get().toString());
         }
         formerAddress()
-                .ifPresent(former -> log.info(
+                .ifPresent(former -> log.warn(
                         "This node has moved from {} to {}. If that is a mistake, correct its entry in --cluster",
                         former,
                         config.address()));
@@ -192,7 +211,7 @@ final class Moves {
     boolean announceTo(ServerAddress node) {
         String answer;
         try {
-            answer = network.ask(node, AT + config.address() + " " + self.encode(), ANNOUNCE_SECONDS);
+            answer = network.queries().ask(node, AT, new Announcement(config.address(), self));
         } catch (IOException silent) {
             return false;
         }
@@ -206,21 +225,10 @@ final class Moves {
 
     // ------------------------------------------------------------------------------------------ answering
 
-    /** Answers a question of another node; empty if it has another subject. <b>Blocks</b> for 4 seconds at most. */
-    Optional<String> answer(String question) {
-        if (question.equals(WHO)) {
-            return Optional.of(self.encode());
-        }
-        if (!question.startsWith(AT)) {
-            return Optional.empty();
-        }
-        String[] parts = question.split(" ", 3);
-        return Identity.decode(parts[2])
-                .filter(other -> other.group.equals(self.group))
-                .map(other -> announced(other, ServerAddress.parse(parts[1])));
-    }
-
     private String announced(Identity other, ServerAddress address) {
+        if (!other.group.equals(self.group)) {
+            return NodeQueries.UNKNOWN;
+        }
         if (other.isSameMember(self)) {
             if (!other.equals(self)) {
                 halt.accept(twinAt(address.toString()));

@@ -102,6 +102,10 @@ final class NativeClient {
         }
         if (request.isCancel()) {
             act().log("A change of the members was cancelled");
+        } else if (request.nextLeader().isPresent()) {
+            act().log(
+                            "The leadership was moved to the node {}",
+                            LogText.of(request.nextLeader().get()));
         } else {
             String change = request.isRemoval() ? "removed" : "added";
             act().log("The node {} was {}", LogText.of(request.node()), change);

@@ -11,10 +11,11 @@ const SURVIVAL = {
   volatile: 'All locks and records are in memory. They do not survive a restart.',
 };
 
-/** What a cluster can still lose. It works as long as the majority of its nodes answers. */
-function spare(nodes) {
-  const up = nodes.filter(node => node.answers && !node.disk_full).length;
-  const more = up - Math.floor(nodes.length / 2) - 1;
+const capital = text => text[0].toUpperCase() + text.slice(1);
+
+/** What a cluster can still lose. It works as long as the majority of its nodes is healthy. */
+function spare(more) {
+  if (more < 0) return html`<span class="bad">The healthy nodes are no majority. Stop no node.</span>`;
   return more < 1 ? html`<span class="bad">If another node fails, no lock can be taken until one is back.</span>`
     : `${more === 1 ? 'Any one' : `Any ${more}`} of them can fail, and Claviger’s clients keep their locks.`;
 }
@@ -26,12 +27,15 @@ function title({nodes}) {
   const differing = nodes.filter(node => node.differs);
   if (differing.length) return differing.length === 1 ? `The state of node ${differing[0].name} differs` : `The states of ${differing.length} nodes differ`;
   if (!silent.length && full.length) return full.length === 1 ? `The disk of node ${full[0].name} is full` : `${full.length} disks are full`;
+  const sick = nodes.filter(node => !node.healthy);
+  if (sick.length > silent.length) return sick.length === 1 ? `Node ${sick[0].name} is not healthy` : `${sick.length} nodes are not healthy`;
   return !silent.length ? `All ${nodes.length} nodes are up`
     : silent.length === 1 ? `Node ${silent[0].name} does not answer` : `${silent.length} nodes do not answer`;
 }
 
 function Nodes({nodes}) {
-  const role = node => node.leads ? 'Leader' : node.answers ? 'Follower'
+  const role = node => node.healthy ? (node.leads ? 'Leader' : 'Follower')
+    : node.answers ? html`<span class="bad" title=${node.state}>${capital(node.state)}</span>`
     : html`<span class="bad">No response for ${whole(lasting(node.silent_seconds))}</span>`;
   const lag = node => node.leads ? '–' : many(node.lag_entries, 'entry', 'entries');
   const disk = node => node.disk_full ? html`<span class="bad">Full</span>` : node.disk_seconds == null ? '–' : span(node.disk_seconds * 1000);
@@ -48,7 +52,6 @@ function Nodes({nodes}) {
 /** Takes the place of every view while this node has no leader. */
 export function Outage({outage: {message, nodes}}) {
   const [title, ...reason] = message.split(': ');
-  const capital = text => text[0].toUpperCase() + text.slice(1);
   return html`<div role="alert"><h1 class="lead bad">${capital(title)}</h1><p class="sub">${capital(reason.join(': '))}.</p>
     ${nodes.length > 0 && html`<section><h2>Nodes</h2>
     <${Table} columns=${[['', '20%'], [''], ['w1', '30%']]} head=${[['', 'Node'], ['', 'State'], ['w1', 'Address']]}>
@@ -79,7 +82,7 @@ export const server = {
     const facts = [['Version', data.version], [cluster ? 'Leads for' : 'Up for', whole(lasting(0) + data.uptime_seconds * 1000)],
       ['Memory', `${size(data.heap_used_bytes)} of ${size(data.heap_max_bytes)}`]];
     return html`<div class="split"><div><h1 class="lead">${title(data)}</h1>
-        <p class="sub">${cluster ? spare(data.nodes) : SURVIVAL[data.durability]}</p>
+        <p class="sub">${cluster ? spare(data.spare_nodes) : SURVIVAL[data.durability]}</p>
         ${cluster && html`<${Nodes} nodes=${data.nodes} />`}<${Ports} ports=${data.ports} />
         <${Starts} events=${data.events} cluster=${cluster} /></div>
       <aside>${data.durability !== 'volatile' && html`<${DiskChart} />`}

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodeQueries;
 import io.claviger.server.cluster.raft.MemberNetwork;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,6 +31,7 @@ class MovesTest {
         final List<Throwable> halts = new ArrayList<>();
         final ClusterConfig config;
         final Moves moves;
+        final NodeQueries queries = new NodeQueries(this::ask, Duration.ZERO);
 
         Node(String name, String members, UUID group, String disk) {
             config = new ClusterConfig(name, ClusterConfig.parseMembers(members), Optional.empty());
@@ -56,13 +59,17 @@ class MovesTest {
         }
 
         @Override
-        public String ask(ServerAddress node, String question, int seconds) throws IOException {
+        public NodeQueries queries() {
+            return queries;
+        }
+
+        String ask(ServerAddress node, String question, int seconds) throws IOException {
             questions++;
             Node other = running.get(node);
             if (other == null) {
                 throw new IOException(node + " does not answer");
             }
-            return other.moves.answer(question).orElse("unknown");
+            return other.queries.answer(question);
         }
 
         List<String> hosts() {

@@ -7,6 +7,8 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.admin.NodeMetrics;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TestPki;
 import java.io.File;
@@ -15,7 +17,10 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -42,7 +47,9 @@ class MonitoringFilesE2eTest {
     private static Set<String> exported() {
         try (RestServer server = RestServer.withConsole(ServerConfig.builder())) {
             JobStatesE2eTest.putRun(server, "backup", "succeeded", 0);
-            return metrics(JobStatesE2eTest.metrics(server));
+            ClusterControl.OwnFigures node = new ClusterControl.OwnFigures("a", true, true, 1, 1, 0, 0, false);
+            return metrics(JobStatesE2eTest.metrics(server)
+                    + NodeMetrics.text(Optional.of(node), true, Map.of("server", Instant.EPOCH)));
         }
     }
 

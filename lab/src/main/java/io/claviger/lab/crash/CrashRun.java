@@ -126,7 +126,11 @@ public final class CrashRun {
             all.add(DiskAccidents::fill);
         }
         if (includes("members") && setup.isCluster()) {
-            all.addAll(List.of(MemberAccidents::replaceDisk, MemberAccidents::exchange, MemberAccidents::move));
+            all.addAll(List.of(
+                    MemberAccidents::replaceDisk,
+                    MemberAccidents::exchange,
+                    MemberAccidents::move,
+                    MemberAccidents::lead));
         }
         if (includes("snapshots") && setup.isCluster() && hasFaultyDisks) {
             all.add(SnapshotAccidents::damage);

@@ -5,10 +5,14 @@ import io.claviger.client.RemoteConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
-/** Changes the members of a cluster, as the manual says. Each method returns a description. */
+/** Changes the members and the leader of a cluster, as the manual says. Each method returns a description. */
 final class MemberAccidents {
     private static final int LEAST_NODES = 3;
+
+    /** About as long as a transfer of the leadership takes under load. */
+    private static final int TRANSFER_MILLIS = 300;
 
     private MemberAccidents() {}
 
@@ -17,6 +21,40 @@ final class MemberAccidents {
         round.kill(node);
         node.files().deleteData();
         return "kill -9 of " + node + ", let in with an empty data directory" + letIn(round, node, true);
+    }
+
+    /** Moves the leadership. In some rounds, the former or the next leader crashes meanwhile. */
+    static String lead(Round round) throws IOException, InterruptedException {
+        CrashServer server = round.server();
+        Node former = server.awaitAll();
+        List<Node> others =
+                server.members().stream().filter(node -> !node.equals(former)).toList();
+        Node next = others.get(round.random().nextInt(others.size()));
+        String interruption = "";
+        if (round.random().nextBoolean()) {
+            Node victim = round.random().nextBoolean() ? former : next;
+            CompletableFuture<Void> transfer = inBackground(server, admin -> admin.lead(next.name()));
+            Thread.sleep(round.random().nextInt(TRANSFER_MILLIS));
+            round.kill(victim);
+            server.start();
+            round.patience().await("the end of an interrupted change of the leader", transfer::isDone);
+            interruption = " after kill -9 of " + victim + " during the first attempt";
+        }
+        round.patience().run(next + " as the leader", () -> {
+            round.stir();
+            server.ask(admin -> admin.lead(next.name()));
+        });
+        return "moved the leadership from " + former + " to " + next + interruption;
+    }
+
+    private static CompletableFuture<Void> inBackground(CrashServer server, Consumer<RemoteAdmin> change) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
+                        change.accept(admin);
+                    }
+                },
+                task -> new Thread(task, "change of the cluster").start());
     }
 
     /** Adds a node and removes another one, in either order. */
@@ -42,9 +80,6 @@ final class MemberAccidents {
             round.kill(node);
         }
         round.patience().run("the removal of " + node, () -> {
-            if (node.isStarted() && node.equals(server.awaitLeader())) {
-                node.terminate();
-            }
             if (server.ask(RemoteAdmin::nodes).stream()
                     .anyMatch(row -> row.name().equals(node.name()))) {
                 round.stir();
@@ -87,13 +122,8 @@ final class MemberAccidents {
         round.patience()
                 .run("the start of " + node, () -> server.connectText(node).close());
         SnapshotAccidents.Step.CREATE.hold(node);
-        CompletableFuture<Void> change = CompletableFuture.runAsync(
-                () -> {
-                    try (RemoteAdmin admin = RemoteConfig.parse(server.uri()).connectAdmin()) {
-                        admin.letIn(node.name(), address(node, isKnown, admin.nodes()));
-                    }
-                },
-                task -> new Thread(task, "change of members").start());
+        CompletableFuture<Void> change =
+                inBackground(server, admin -> admin.letIn(node.name(), address(node, isKnown, admin.nodes())));
         boolean isHeld = round.patience()
                         .hope(20_000, () -> change.isDone() || node.disk().hasCaught())
                 && !change.isDone();

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -22,6 +23,7 @@ final class Contacts {
     private final Contact unknown;
     private final Map<String, Contact> contacts = new ConcurrentHashMap<>();
     private final Map<String, Long> copied = new ConcurrentHashMap<>();
+    private final AtomicLong committed = new AtomicLong();
 
     /**
      * The state of a member.
@@ -45,6 +47,16 @@ final class Contacts {
             Contact last = known == null ? unknown : known;
             return new Contact(clock.getAsLong(), last.stored, last.disk);
         });
+    }
+
+    /** Notes the index of the last confirmed entry, as a leader has sent it. */
+    void committed(long index) {
+        committed.accumulateAndGet(index, Math::max);
+    }
+
+    /** Returns the index of the last confirmed entry that any leader has told of. */
+    long committed() {
+        return committed.get();
     }
 
     /** Notes an answer of a member. {@code stored} is 0 if the answer says nothing about its entries. */

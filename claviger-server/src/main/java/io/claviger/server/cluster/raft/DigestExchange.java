@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.internal.FormFields;
 import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodeQueries;
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import io.claviger.server.cluster.raft.DigestTally.Answer;
 import io.claviger.server.durable.StateCopy;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -26,12 +29,15 @@ import java.util.stream.Stream;
  * never compared.
  */
 final class DigestExchange {
-    /** The beginning of each question. */
-    static final String QUESTION = "digest ";
 
     private static final int FORMAT = 1;
     private static final int PREPARE_SECONDS = 5;
     private static final int DIGEST_SECONDS = 120;
+    private static final Codec<FormFields> FIELDS =
+            new Codec<>(FormFields::encoded, text -> FormFields.read(text.getBytes(UTF_8), FORMAT));
+    private static final NodeQuery<FormFields, FormFields> QUERY =
+            new NodeQuery<>("digest ", DIGEST_SECONDS, FIELDS, FIELDS);
+    private static final String OTHER_VERSION = "its version of Claviger cannot compute this digest";
     private static final String STEP = "step";
     private static final String PEER = "peer";
     private static final String INDEX = "index";
@@ -53,6 +59,7 @@ final class DigestExchange {
     DigestExchange(String self, RaftLog entries) {
         this.self = self;
         this.entries = entries;
+        entries.queries().on(QUERY, this::answerOrRefuse);
     }
 
     /** Returns the digests of all members after a recent entry. <b>Blocks</b>, for about two minutes at most. */
@@ -98,33 +105,27 @@ final class DigestExchange {
 
     /** Asks a member. The leader asks itself through its port too, so that its own disk cannot block it for ever. */
     private FormFields ask(Member member, FormFields question, int seconds) throws IOException {
-        String text;
+        FormFields answer;
         try {
-            text = entries.ask(
-                    member.address(),
-                    QUESTION + question.add(PEER, member.peer()).encoded(),
-                    seconds);
+            answer = entries.queries().ask(member.address(), QUERY.within(seconds), question.add(PEER, member.peer()));
+        } catch (NodeQueries.OtherVersionException unknown) {
+            throw new IOException(OTHER_VERSION, unknown);
         } catch (IOException silent) {
             throw new IOException("it does not answer", silent);
         }
-        FormFields answer;
-        try {
-            answer = read(text);
-        } catch (IllegalArgumentException otherVersion) {
-            throw new IOException("its version of Claviger cannot compute this digest", otherVersion);
-        }
+        requireSameVersion(answer);
         if (answer.optional(REFUSAL).isPresent()) {
             throw new IOException(answer.text(REFUSAL));
         }
         return answer;
     }
 
-    /** Answers a question that begins with {@link #QUESTION}. <b>Blocks.</b> */
-    String answer(String text) {
+    private FormFields answerOrRefuse(FormFields question) {
         try {
-            return answer(read(text.substring(QUESTION.length()))).encoded();
+            requireSameVersion(question);
+            return answer(question);
         } catch (IOException | InterruptedException | RuntimeException | OutOfMemoryError unable) {
-            return fields().add(REFUSAL, reason(unable)).encoded();
+            return fields().add(REFUSAL, reason(unable));
         }
     }
 
@@ -145,12 +146,10 @@ final class DigestExchange {
         return FormFields.ofFormat(FORMAT).add(VERSION, StateCopy.DIGEST_VERSION);
     }
 
-    private static FormFields read(String text) {
-        FormFields fields = FormFields.read(text.getBytes(UTF_8), FORMAT);
+    private static void requireSameVersion(FormFields fields) throws IOException {
         if (!fields.text(VERSION).equals(StateCopy.DIGEST_VERSION)) {
-            throw new IllegalArgumentException("the digest has another version");
+            throw new IOException(OTHER_VERSION);
         }
-        return fields;
     }
 
     private static FormFields fieldsOf(LogId entry) {

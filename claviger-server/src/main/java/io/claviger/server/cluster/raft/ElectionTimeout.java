@@ -1,5 +1,6 @@
 package io.claviger.server.cluster.raft;
 
+import io.claviger.server.ClusterConfig;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -32,13 +33,24 @@ final class ElectionTimeout {
     private long heardNanos;
     private long lostNanos;
     private boolean hasVoted;
-    private int delayMillis = DELAY_MILLIS;
+    private int delayMillis;
 
     /** {@code steady} is how long a leader may be silent. */
     ElectionTimeout(Duration steady, LongSupplier clock) {
         this.steadyMillis = (int) steady.toMillis();
+        this.delayMillis = scaled(DELAY_MILLIS);
         this.clock = clock;
         this.lostNanos = clock.getAsLong();
+    }
+
+    /** A longer timeout stands for a slow link. Its votes need more time too, and its candidates a greater distance. */
+    private int scaled(int millis) {
+        return (int) Math.max(millis, (long) millis * steadyMillis / ClusterConfig.DEFAULT_ELECTION_TIMEOUT.toMillis());
+    }
+
+    /** Returns how long a candidate waits for its votes. */
+    int votingMillis() {
+        return scaled(VOTING_MILLIS);
     }
 
     /** Notes a call from a leader, or that this node leads. */
@@ -46,7 +58,7 @@ final class ElectionTimeout {
         leader = peer;
         heardNanos = clock.getAsLong();
         hasVoted = false;
-        delayMillis = DELAY_MILLIS;
+        delayMillis = scaled(DELAY_MILLIS);
     }
 
     /** Notes that a member has closed its connection. */
@@ -61,7 +73,7 @@ final class ElectionTimeout {
         lose();
         hasVoted = true;
         long millis = VOTES_PER_DELAY * TimeUnit.NANOSECONDS.toMillis(nanos);
-        delayMillis = (int) Math.max(DELAY_MILLIS, Math.min(MAX_DELAY_MILLIS, millis));
+        delayMillis = (int) Math.max(scaled(DELAY_MILLIS), Math.min(MAX_DELAY_MILLIS, millis));
     }
 
     private void lose() {
@@ -83,7 +95,7 @@ final class ElectionTimeout {
         if (hasLeader()) {
             return steadyMillis;
         }
-        return hasVoted ? VOTING_MILLIS : LOST_MILLIS;
+        return hasVoted ? votingMillis() : LOST_MILLIS;
     }
 
     /** Returns the longest random delay that JRaft should add now. */

@@ -72,6 +72,7 @@ final class IncomingCalls implements NodePort.Receiver {
             contacts.copying(peer, part.getOffset());
         }
         if (request instanceof AppendEntriesRequest entries) {
+            contacts.committed(entries.getCommittedIndex());
             long bytes = entries.getData().size();
             boolean isBusy = waitingBytes.getAndAdd(bytes) > MAX_WAITING_BYTES && bytes > 0;
             RpcRequestClosure done = closure(request, answer.andThen(sent -> waitingBytes.addAndGet(-bytes)));

@@ -5,6 +5,8 @@ final class Leadership {
     private final String self;
     private final RaftLog.Elections elections;
     private volatile String leader = "";
+    private long term;
+    private long elected;
 
     Leadership(String self, RaftLog.Elections elections) {
         this.self = self;
@@ -20,7 +22,18 @@ final class Leadership {
         return leader.equals(self);
     }
 
-    synchronized void begin() {
+    /** Returns how many terms with a leader this node has seen since its start. */
+    synchronized long elections() {
+        return elected;
+    }
+
+    private void count(long newTerm) {
+        elected += newTerm == term ? 0 : 1;
+        term = newTerm;
+    }
+
+    synchronized void begin(long newTerm) {
+        count(newTerm);
         if (!leads()) {
             leader = self;
             elections.leading();
@@ -42,7 +55,8 @@ final class Leadership {
         }
     }
 
-    synchronized void follow(String peer) {
+    synchronized void follow(String peer, long newTerm) {
+        count(newTerm);
         leader = peer;
         elections.ledBy(peer);
     }

@@ -1,8 +1,7 @@
 package io.claviger.server.cluster.raft;
 
-import io.claviger.ServerAddress;
 import io.claviger.server.cluster.port.Member;
-import java.io.IOException;
+import io.claviger.server.cluster.port.NodeQueries;
 import java.util.List;
 
 /** The members, and the connections to them. */
@@ -16,6 +15,6 @@ public interface MemberNetwork {
     /** Sends the messages for a member to its address from now on. */
     void redirect(Member moved);
 
-    /** Asks the node at an address. <b>Blocks.</b> */
-    String ask(ServerAddress node, String question, int seconds) throws IOException;
+    /** Returns the queries between this node and the others. */
+    NodeQueries queries();
 }

@@ -102,7 +102,7 @@ final class NodeMachine extends StateMachineAdapter implements NodeSnapshots.Mem
 
     @Override
     public void onLeaderStart(long term) {
-        leadership.begin();
+        leadership.begin(term);
     }
 
     @Override
@@ -112,7 +112,7 @@ final class NodeMachine extends StateMachineAdapter implements NodeSnapshots.Mem
 
     @Override
     public void onStartFollowing(LeaderChangeContext change) {
-        leadership.follow(PortRpc.member(change.getLeaderId().getEndpoint()).peer());
+        leadership.follow(PortRpc.member(change.getLeaderId().getEndpoint()).peer(), change.getTerm());
     }
 
     @Override

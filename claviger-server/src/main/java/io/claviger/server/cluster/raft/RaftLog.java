@@ -9,11 +9,10 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.google.protobuf.Message;
-import io.claviger.ServerAddress;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.port.NodeQueries;
 import io.claviger.server.durable.LoggedState;
 import io.claviger.server.log.CallerLog;
 import io.claviger.server.log.DamagedLogException;
@@ -22,7 +21,6 @@ import io.claviger.server.log.ReplicatedLog;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,7 +35,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,9 +48,6 @@ import org.slf4j.LoggerFactory;
 public final class RaftLog implements ReplicatedLog, MemberNetwork {
     /** With more pending entries, fewer commands would share one. */
     private static final int MAX_PENDING = 2;
-
-    /** A leader has 10 s to repair its snapshot. Then another node takes the lead. */
-    private static final long REPAIR_NANOS = 10_000_000_000L;
 
     private static final long WATCH_MILLIS = 50;
     private static final long PASS_ON_MILLIS = 1_500;
@@ -79,6 +73,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     private final NodeDigests digests;
     private final Succession succession;
     private final NodePort port;
+    private final NodeQueries queries;
+    private final LogGauges gauges;
     private final IncomingCalls incoming;
     private final RaftNode node;
     private final MemberList members;
@@ -125,6 +121,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         this.directory = directory;
         this.self = port.self();
         this.port = port;
+        this.queries = new NodeQueries(port::ask, port.electionTimeout());
         this.timeout = new ElectionTimeout(port.electionTimeout(), System::nanoTime);
         this.replica = replica;
         this.leadership = new Leadership(self.peer(), elections);
@@ -138,9 +135,10 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         }
         try {
             snapshotFiles = SnapshotFiles.open(files.resolve("snapshot"), firstEntry(), slow, steps);
+            gauges = new LogGauges(storage, snapshotFiles, contacts, leadership);
             // The port passes no call on before this node joins a group.
             incoming = new IncomingCalls(
-                    this::raft, contacts, timeout, this::diskState, new OrderedThread("claviger-raft-entries"), slow);
+                    this::raft, contacts, timeout, gauges::diskState, new OrderedThread("claviger-raft-entries"), slow);
         } catch (CorruptDataException damaged) {
             storage.journal().close();
             throw withAdvice(damaged);
@@ -151,17 +149,17 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         port.redirect(self);
         snapshots = new NodeSnapshots(storage, snapshotFiles, slow);
         digests = new NodeDigests(storage, snapshotFiles);
-        succession = new Succession(System::nanoTime, contacts, this::diskState);
+        succession = new Succession(System::nanoTime, contacts, gauges::diskState);
         machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
-        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, this::diskState, this::isAllowed);
+        OutgoingCalls outgoing = new OutgoingCalls(port, contacts, gauges::diskState, this::isAllowed);
         node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
         members = new MemberList(node, port);
         changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
     }
 
-    /** Opens the port, see {@link NodePort#listen}. */
-    public void listen(UnaryOperator<String> answers) throws IOException {
-        port.listen(answers, incoming);
+    /** Opens the port, once the {@link #queries} have their handlers. <b>Blocks</b> until it is bound. */
+    public void listen() throws IOException {
+        port.listen(queries::answer, incoming);
     }
 
     private NodeImpl raft() {
@@ -209,27 +207,18 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         return port;
     }
 
-    /** Returns how long the recent writes to this node's disk took; 0 if there were none. */
-    public long diskNanos() {
-        return storage.meanWriteNanos();
+    @Override
+    public NodeQueries queries() {
+        return queries;
+    }
+
+    public LogGauges gauges() {
+        return gauges;
     }
 
     /** Returns the index at which the journal begins. */
     long firstEntry() {
         return storage.content().first();
-    }
-
-    /** A snapshot that stays damaged counts as a hanging disk, because version 0.1.0 knows no further state. */
-    private DiskState diskState() {
-        return snapshotFiles.isDamagedFor(REPAIR_NANOS) ? DiskState.HANGING : storage.diskState();
-    }
-
-    public boolean isDiskHanging() {
-        return storage.diskState() == DiskState.HANGING;
-    }
-
-    public boolean isDiskFull() {
-        return storage.diskState() == DiskState.FULL;
     }
 
     /** Returns whether the log has ended by itself. */
@@ -285,12 +274,6 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         port.join(group.toString());
     }
 
-    /** Asks another node a question, see {@link NodePort#ask}. */
-    @Override
-    public String ask(ServerAddress other, String question, int seconds) throws IOException {
-        return port.ask(other, question, seconds);
-    }
-
     /** Returns the members as far as this node knows them, with the addresses to which their messages are sent. */
     @Override
     public List<Member> members() {
@@ -307,24 +290,6 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     @Override
     public void redirect(Member moved) {
         port.redirect(moved);
-    }
-
-    /** Returns the members with their state. Only the leader hears from all of them. */
-    public List<ClusterControl.Node> nodes() {
-        return members().stream()
-                .map(this::state)
-                .sorted(Comparator.comparing(ClusterControl.Node::name))
-                .toList();
-    }
-
-    private ClusterControl.Node state(Member member) {
-        boolean isSelf = member.peer().equals(self.peer());
-        return new ClusterControl.Node(
-                member.node(),
-                member.address().toString(),
-                member.peer().equals(leader()),
-                isSelf ? 0 : contacts.silentMillis(member.peer()),
-                isSelf ? storage.content().last() : contacts.of(member.peer()).stored());
     }
 
     /**
@@ -419,6 +384,14 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             slow.execute(() -> transferTo(next.get()));
             waitUntil(() -> !leads() && !leader().isEmpty(), PASS_ON_MILLIS);
         }
+    }
+
+    /** Lets a member lead, and returns whether it does. <b>Blocks</b> for two election timeouts at most. */
+    public boolean passLeadershipTo(Member next) {
+        // JRaft knows a member only by its address in the log.
+        slow.execute(() -> transferTo(members.named(next)));
+        return waitUntil(
+                () -> leader().equals(next.peer()), 2 * port.electionTimeout().toMillis());
     }
 
     private static boolean waitUntil(BooleanSupplier condition, long millis) {

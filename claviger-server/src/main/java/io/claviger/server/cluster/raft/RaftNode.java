@@ -153,7 +153,7 @@ final class RaftNode {
         options.setSnapshotUri("snapshot"); // Without a value, JRaft has no snapshots. Storages ignores it.
         options.setSnapshotIntervalSecs(0); // NodeSnapshots asks for them.
         // The timers for candidates and for a leader without a majority keep their first period.
-        options.setElectionTimeoutMs(ElectionTimeout.VOTING_MILLIS);
+        options.setElectionTimeoutMs(timeout.votingMillis());
         // Reads do not use the lease. It only decides when a leader without a majority resigns.
         options.setLeaderLeaseTimeRatio(LEASE_PERCENT);
         options.setRpcDefaultTimeout(CALL_MILLIS);
@@ -164,7 +164,7 @@ final class RaftNode {
         RaftOptions raft = options.getRaftOptions();
         raft.setReadOnlyOptions(ReadOnlyOption.ReadOnlySafe);
         raft.setMaxElectionDelayMs(ElectionTimeout.DELAY_MILLIS);
-        raft.setElectionHeartbeatFactor(ElectionTimeout.VOTING_MILLIS / ElectionTimeout.HEARTBEAT_MILLIS);
+        raft.setElectionHeartbeatFactor(timeout.votingMillis() / ElectionTimeout.HEARTBEAT_MILLIS);
         raft.setDisruptorBufferSize(QUEUED_TASKS);
         raft.setMaxReplicatorInflightMsgs(PENDING_CALLS);
         raft.setMaxBodySize(CALL_BYTES);

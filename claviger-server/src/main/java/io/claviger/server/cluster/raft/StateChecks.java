@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.internal.FormFields;
 import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import io.claviger.wire.Response;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -32,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * leader makes one comparison at a time. It tells all nodes about the alarms, so that the next leader has them.
  */
 public final class StateChecks {
-    private static final String REQUEST = "compare soon";
-    private static final String ALARMS = "alarms ";
+    private static final NodeQuery<NodeQuery.None, String> REQUEST = NodeQuery.of("compare soon", Codec.TEXT);
+    private static final NodeQuery<Alarms, String> ALARMS = new NodeQuery<>(
+            "alarms ", NodeQuery.ANSWER_SECONDS, new Codec<>(Alarms::encode, Alarms::decode), Codec.TEXT);
     private static final String OK = "ok";
     private static final int FORMAT = 1;
     private static final String TO = "to";
@@ -73,11 +76,35 @@ public final class StateChecks {
     private long earliestNanos = System.nanoTime();
     private Optional<Long> dueNanos = Optional.empty();
 
+    /** Tells the member {@code to} whose states differ after an entry. */
+    private record Alarms(String to, long index, Set<String> peers) {
+        static Alarms decode(String text) {
+            FormFields fields = FormFields.read(text.getBytes(UTF_8), FORMAT);
+            return new Alarms(fields.text(TO), fields.number(INDEX), Set.copyOf(fields.all(PEER)));
+        }
+
+        String encode() {
+            FormFields fields = FormFields.ofFormat(FORMAT).add(TO, to).add(INDEX, index);
+            peers.forEach(peer -> fields.add(PEER, peer));
+            return fields.encoded();
+        }
+    }
+
     /** Creates the checks of the member with the id {@code self}. */
     public StateChecks(String self, RaftLog entries) {
         this.self = self;
         this.entries = entries;
         this.exchange = new DigestExchange(self, entries);
+        entries.queries().on(REQUEST, none -> {
+            isRequested.set(true);
+            return OK;
+        });
+        entries.queries().on(ALARMS, told -> {
+            if (told.to.equals(self)) {
+                setAlarms(told.peers, told.index);
+            }
+            return OK;
+        });
     }
 
     public void start() {
@@ -109,7 +136,7 @@ public final class StateChecks {
         if (!cause.equals(lastCause)) {
             for (Member member : entries.members()) {
                 if (member.peer().equals(leader)) {
-                    entries.ask(member.address(), REQUEST, Contacts.ANSWER_SECONDS);
+                    entries.queries().ask(member.address(), REQUEST);
                 }
             }
             lastCause = cause;
@@ -172,10 +199,8 @@ public final class StateChecks {
     }
 
     private void tell(Member member, Set<String> found, long index) {
-        FormFields message = FormFields.ofFormat(FORMAT).add(TO, member.peer()).add(INDEX, index);
-        found.forEach(peer -> message.add(PEER, peer));
         try {
-            entries.ask(member.address(), ALARMS + message.encoded(), Contacts.ANSWER_SECONDS);
+            entries.queries().ask(member.address(), ALARMS, new Alarms(member.peer(), index, found));
         } catch (IOException silent) {
             log.debug("Node {} gets the alarms after the next comparison", member.node(), silent);
         }
@@ -205,23 +230,6 @@ public final class StateChecks {
                 .filter(member -> peers.contains(member.peer()))
                 .map(Member::node)
                 .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    /** Answers another node; empty if the question has another subject. <b>Blocks.</b> */
-    public Optional<String> answer(String question) {
-        if (question.equals(REQUEST)) {
-            isRequested.set(true);
-            return Optional.of(OK);
-        }
-        if (question.startsWith(ALARMS)) {
-            FormFields message =
-                    FormFields.read(question.substring(ALARMS.length()).getBytes(UTF_8), FORMAT);
-            if (message.text(TO).equals(self)) {
-                setAlarms(Set.copyOf(message.all(PEER)), message.number(INDEX));
-            }
-            return Optional.of(OK);
-        }
-        return question.startsWith(DigestExchange.QUESTION) ? Optional.of(exchange.answer(question)) : Optional.empty();
     }
 
     /** Begins no more comparisons. */

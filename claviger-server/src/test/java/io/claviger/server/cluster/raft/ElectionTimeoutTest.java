@@ -3,6 +3,7 @@ package io.claviger.server.cluster.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ClusterConfig;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class ElectionTimeoutTest {
@@ -38,5 +39,16 @@ class ElectionTimeoutTest {
         assertThat(timeout.delayMillis()).isEqualTo(3_000);
         timeout.ledBy("a-1");
         assertThat(timeout.delayMillis()).isEqualTo(ElectionTimeout.DELAY_MILLIS);
+    }
+
+    @Test
+    void aLongerTimeoutKeepsASilentLeader_andGivesTheVotesMoreTime() {
+        ElectionTimeout slow = new ElectionTimeout(Duration.ofSeconds(6), () -> nowNanos);
+        slow.ledBy("a-1");
+        nowNanos += 5_000_000_000L;
+        assertThat(slow.millis()).isEqualTo(6_000);
+        slow.voted(1);
+        assertThat(slow.millis()).isEqualTo(2_000);
+        assertThat(slow.delayMillis()).isEqualTo(1_000);
     }
 }

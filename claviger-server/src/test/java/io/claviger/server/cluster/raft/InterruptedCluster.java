@@ -205,7 +205,7 @@ final class InterruptedCluster implements AutoCloseable {
     /** Lets b need the snapshot of a. After an unplanned election, b can catch up at c instead, without reaching the step. */
     private void beginTransfer(TestNode held, SnapshotStep step) throws Exception {
         stop(b);
-        long stored = b.log().nodes().get(1).entry();
+        long stored = b.log().lastStored();
         writeUntil("a short journal", () -> a.log().firstEntry() > stored + 2);
         lead(a);
         // The start itself loads a snapshot.

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.port.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,8 +69,10 @@ class RaftLogE2eTest {
     }
 
     private static void awaitEqualLogs(TestNode leader) throws InterruptedException {
-        await(() -> leader.log().nodes().stream()
-                .allMatch(node -> node.entry() == leader.log().nodes().get(0).entry() && node.silentMillis() < 200));
+        await(() -> leader.log().members().stream()
+                .filter(member -> !member.peer().equals(leader.member.peer()))
+                .map(member -> leader.log().gauges().link(member.peer()))
+                .allMatch(link -> link.stored() == leader.log().lastStored() && link.silentMillis() < 200));
     }
 
     @Test
@@ -172,15 +173,15 @@ class RaftLogE2eTest {
     void theLeaderKnowsTheSilenceAndTheLastEntryOfEachMember() throws Exception {
         found();
         add(b, c);
-        long before = a.log().nodes().get(2).entry();
+        LogGauges gauges = a.log().gauges();
+        long before = gauges.link("c-1").stored();
         c.stop();
         await(a::serves);
-        await(() -> a.log().nodes().get(2).silentMillis() > 500
-                && a.log().nodes().get(1).silentMillis() < 500);
-        List<ClusterControl.Node> nodes = a.log().nodes();
-        assertThat(nodes).extracting(ClusterControl.Node::leads).containsExactly(true, false, false);
-        assertThat(nodes.get(1).entry()).isGreaterThan(before);
-        assertThat(nodes.get(2).entry()).isEqualTo(before).isPositive();
+        await(() ->
+                gauges.link("c-1").silentMillis() > 500 && gauges.link("b-1").silentMillis() < 500);
+        assertThat(a.log().leader()).isEqualTo("a-1");
+        assertThat(gauges.link("b-1").stored()).isGreaterThan(before);
+        assertThat(gauges.link("c-1").stored()).isEqualTo(before).isPositive();
     }
 
     @Test

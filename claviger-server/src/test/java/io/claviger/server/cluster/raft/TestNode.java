@@ -55,7 +55,7 @@ final class TestNode implements RaftLog.Elections {
         NodePort port = new NodePort(member, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         RaftLog opened = new RaftLog(directory, disk::open, step -> steps.before(step), port, state, this);
         log = opened;
-        opened.listen(question -> "");
+        opened.listen();
         return opened;
     }
 

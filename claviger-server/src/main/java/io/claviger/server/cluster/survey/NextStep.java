@@ -1,6 +1,7 @@
-package io.claviger.server.cluster;
+package io.claviger.server.cluster.survey;
 
 import io.claviger.ServerAddress;
+import io.claviger.server.cluster.port.Member;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -23,6 +24,47 @@ final class NextStep {
             + " cluster with claviger restore (see recovery.md in the manual)";
 
     private NextStep() {}
+
+    /** Returns the message for a census. {@code reports} also has the nodes that only {@code --cluster} names. */
+    static String of(Census census, List<NodeReport> reports) {
+        Seen self = census.self();
+        Card card = census.own().card();
+        List<Other> others = others(census, census.nodes());
+        if (census.isFounding() && !card.hasData()) {
+            return "The first start is under way, and this node waits to be added. If this lasts, read the logs of the other nodes";
+        }
+        if (!card.isInGroup()) {
+            return ofNewNode(self.name(), self.address(), card.hasData(), census.isFurther(self), others);
+        }
+        boolean wasMember =
+                census.former().stream().anyMatch(node -> node.peer().equals(card.peer()));
+        List<String> hanging =
+                census.members().filter(Seen::diskHangs).map(Seen::name).toList();
+        return ofMissedChange(census.own(), reports)
+                .or(() -> ofUnfinishedChange(others(census, census.former()), wasMember))
+                .filter(cause -> count(others, NodeState::hasLeader) == 0)
+                .orElseGet(() -> ofMember(self.name(), self.address(), others, hanging));
+    }
+
+    private static List<Other> others(Census census, List<Seen> nodes) {
+        Seen self = census.self();
+        return nodes.stream()
+                .filter(node -> node.peer().isEmpty()
+                        ? !node.name().equals(self.name())
+                        : !node.peer().equals(self.peer()))
+                .map(node -> other(census, node))
+                .toList();
+    }
+
+    private static Other other(Census census, Seen node) {
+        if (node.report().isPresent()) {
+            return new Other(node.name(), census.state(node));
+        }
+        String silence = node.occupant().isPresent()
+                ? census.text(node)
+                : "at " + node.reply().silence();
+        return new Other(node.name(), NodeState.SILENT, "node " + node.name() + " " + silence);
+    }
 
     /** Explains why a member finds no leader. {@code hanging} names the members whose disks hang, which may include this one. */
     static String ofMember(String node, ServerAddress address, List<Other> others, List<String> hanging) {
@@ -60,11 +102,22 @@ final class NextStep {
         return "Only a minority has the data of the cluster. If the other data directories are lost, " + RESTORE;
     }
 
-    /** Explains that this node knows former members. {@code informed} is a node that knows the later ones. */
-    static String ofMissedChange(String informed, List<String> members) {
-        return "This node finds no leader, and has missed a change of the members. They are now "
-                + String.join(", ", members) + ". Start a majority of these nodes, and read the log of node "
-                + informed;
+    /** Looks for a node with a longer log and other members. */
+    private static Optional<String> ofMissedChange(NodeReport own, List<NodeReport> reports) {
+        NodeReport.Details known = own.details().orElseThrow();
+        return reports.stream()
+                .filter(other -> other.card().group().equals(own.card().group()))
+                .flatMap(other -> other
+                        .details()
+                        .filter(later -> later.stored() > known.stored()
+                                && !later.members().isEmpty()
+                                && !later.members().equals(known.members()))
+                        .map(later -> "This node finds no leader, and has missed a change of the members. They are now "
+                                + later.members().stream().map(Member::nodeOf).collect(Collectors.joining(", "))
+                                + ". Start a majority of these nodes, and read the log of node "
+                                + other.card().node())
+                        .stream())
+                .findFirst();
     }
 
     /**
@@ -75,7 +128,7 @@ final class NextStep {
      */
     static Optional<String> ofUnfinishedChange(List<Other> former, boolean wasMember) {
         int self = wasMember ? 1 : 0;
-        int needed = (former.size() + self) / 2 + 1;
+        int needed = Census.majorityOf(former.size() + self);
         if (former.isEmpty() || count(former, NodeState::isMember) + self >= needed) {
             return Optional.empty();
         }
@@ -91,8 +144,10 @@ final class NextStep {
      * Explains why a node without a cluster waits, when another node has one.
      *
      * @param hasData whether this node has the data of a single server, or of a restore
+     * @param isFurther whether it is known that no member has its name
      */
-    static String ofNewNode(String node, ServerAddress address, boolean hasData, List<Other> others) {
+    static String ofNewNode(
+            String node, ServerAddress address, boolean hasData, boolean isFurther, List<Other> others) {
         String members = others.stream()
                 .filter(other -> other.state.isMember())
                 .map(other -> "node " + other.node)
@@ -102,6 +157,10 @@ final class NextStep {
         if (hasData && clusterWorks) {
             return "This node has data of its own, and a cluster exists. To start a new cluster with this data, stop "
                     + members + ", and start them with empty data directories. To join, empty this node's instead";
+        }
+        if (clusterWorks && isFurther) {
+            return "This node is new, and the cluster exists. To add it, run: claviger cluster add " + node + "="
+                    + address;
         }
         if (clusterWorks) {
             return "This node is new, and the cluster exists. If it has lost its disk, run: claviger cluster replace "
@@ -124,6 +183,6 @@ final class NextStep {
     }
 
     private static boolean isMajority(long nodes, List<Other> others) {
-        return 2 * nodes > 1 + others.size();
+        return nodes >= Census.majorityOf(1 + others.size());
     }
 }

@@ -1,9 +1,9 @@
-package io.claviger.server.cluster;
+package io.claviger.server.cluster.survey;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.cluster.NextStep.Other;
+import io.claviger.server.cluster.survey.NextStep.Other;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +39,7 @@ class NextStepTest {
             true  | WITHOUT_THIS_NODE | WITHOUT_THIS_NODE | stop node b and node c
             """)
     void aNewNodeAdvisesReplaceOnlyIfThatCanWork(boolean hasData, NodeState b, NodeState c, String expected) {
-        String message = NextStep.ofNewNode("a", new ServerAddress("lock1", 7660), hasData, others(b, c));
+        String message = NextStep.ofNewNode("a", new ServerAddress("lock1", 7660), hasData, false, others(b, c));
         assertThat(message).contains(expected);
         assertThat(message.contains("cluster replace")).isEqualTo(expected.contains("cluster replace"));
     }
@@ -52,18 +52,6 @@ class NextStepTest {
         assertThat(NextStep.ofUnfinishedChange(others(NodeState.WITHOUT_LEADER, NodeState.SILENT), true))
                 .isEmpty();
         assertThat(NextStep.ofUnfinishedChange(List.of(), false)).isEmpty();
-    }
-
-    @Test
-    void aMissedChangeShowsInALongerLogWithOtherMembers() {
-        KnownMembers own = new KnownMembers("group", "c", 10, List.of("a-1", "b-1", "c-1"));
-        KnownMembers later = KnownMembers.decode(
-                        new KnownMembers("group", "d", 14, List.of("a-1", "c-1", "d-1")).encode())
-                .orElseThrow();
-        assertThat(later.isNewerThan(own)).isTrue();
-        assertThat(own.isNewerThan(later)).isFalse();
-        assertThat(NextStep.ofMissedChange(later.node(), later.names())).contains("now a, c, d.", "log of node d");
-        assertThat(KnownMembers.decode("a node of another version asks")).isEmpty();
     }
 
     private static List<Other> others(NodeState b, NodeState c) {

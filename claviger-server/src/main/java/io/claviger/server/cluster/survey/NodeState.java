@@ -1,5 +1,7 @@
-package io.claviger.server.cluster;
+package io.claviger.server.cluster.survey;
 
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import java.util.Optional;
 
 /** The state of a node, as another one finds it. Nodes send each other the names of the constants. */
@@ -11,6 +13,10 @@ enum NodeState {
     WITHOUT_LEADER("answers"),
     WITH_LEADER("has a leader"),
     WITHOUT_THIS_NODE("has a leader, and does not list this node");
+
+    /** Asks a node whether it has a leader, and lists the member with an id. Only nodes of 0.1.0 need this query. */
+    static final NodeQuery<String, NodeState> QUERY = new NodeQuery<>(
+            "standing ", NodeQuery.ANSWER_SECONDS, Codec.TEXT, new Codec<>(NodeState::name, NodeState::valueOf));
 
     private final String text;
 

@@ -1,5 +1,7 @@
-package io.claviger.server.cluster;
+package io.claviger.server.cluster.survey;
 
+import io.claviger.server.cluster.port.NodeQuery;
+import io.claviger.server.cluster.port.NodeQuery.Codec;
 import java.util.List;
 
 /**
@@ -12,7 +14,10 @@ import java.util.List;
  * @param hasData whether the node was a single server before, and has its data
  * @param ports the addresses for clients, by the front, such as {@code text=10.0.0.1:7654}
  */
-record Card(String node, String peer, String members, String group, boolean hasData, String ports) {
+public record Card(String node, String peer, String members, String group, boolean hasData, String ports) {
+    public static final NodeQuery<NodeQuery.None, Card> QUERY =
+            NodeQuery.of("card", new Codec<>(Card::encode, Card::decode));
+
     private static final int LINES = 6;
 
     String encode() {
@@ -32,7 +37,7 @@ record Card(String node, String peer, String members, String group, boolean hasD
         return new Card(lines[0], lines[1], lines[2], lines[3], Boolean.parseBoolean(lines[4]), lines[5]);
     }
 
-    boolean isInGroup() {
+    public boolean isInGroup() {
         return !group.isEmpty();
     }
 }

@@ -1,0 +1,30 @@
+package io.claviger.cli.cluster;
+
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.Command;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.client.RemoteAdmin.Node;
+import java.util.List;
+
+/** {@code claviger cluster lead}: moves the leadership to a node. */
+@Command(
+        name = "lead",
+        header = {"Make a node the leader.", ""},
+        usage = "claviger cluster lead [options] NODE",
+        description =
+                "The node must be healthy. Clients reconnect, and their sessions keep their locks. Locks that are bound to a"
+                        + " connection end, as at any change of the leader.")
+final class ClusterLeadCommand extends NodesCommand {
+    @Argument(label = "NODE")
+    private String node = "";
+
+    ClusterLeadCommand(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    List<Node> nodes(RemoteAdmin admin) {
+        return admin.lead(node);
+    }
+}

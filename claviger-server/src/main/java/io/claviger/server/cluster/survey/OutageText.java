@@ -1,0 +1,109 @@
+package io.claviger.server.cluster.survey;
+
+import io.claviger.server.cluster.port.Member;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Words why a node serves no client. The line has no address, because health checks show it without a password, and no
+ * comma, which ends a field of the text protocol.
+ */
+final class OutageText {
+    private final Census census;
+    private final NodeReport own;
+
+    OutageText(Census census) {
+        this.census = census;
+        this.own = census.own();
+    }
+
+    String line() {
+        String self = "node " + own.card().node();
+        if (census.isFounding()) {
+            return "no majority yet: " + self + " waits for the first start of the cluster. " + obstacle();
+        }
+        Optional<String> leader = leader().filter(other -> !own.leads());
+        if (leader.isPresent()) {
+            return "no leader: " + self + apartFrom(leader.get());
+        }
+        int size = census.nodes().size();
+        int needed = Census.majorityOf(size);
+        String missing = Stream.of(
+                        clause(NodeState.SILENT, "does not answer", "do not answer"),
+                        clause(NodeState.EMPTY, "has no data", "have no data"),
+                        clause(NodeState.HAS_OWN_DATA, "has data for a new cluster", "have data for a new cluster"),
+                        clause(NodeState.IN_OTHER_CLUSTER, "belongs to another cluster", "belong to another cluster"))
+                .flatMap(Optional::stream)
+                .collect(Collectors.joining(" and "));
+        if (census.members().count() < needed) {
+            return "no majority: " + self + " has no leader because " + missing + ". " + needed + " of " + size
+                    + " nodes are needed";
+        }
+        String hanging = names(Seen::diskHangs);
+        return "no leader yet: " + self + " waits for an election" + (missing.isEmpty() ? "" : " while " + missing)
+                + (hanging.isEmpty()
+                        ? ". If this lasts: check the disks and the logs of the nodes"
+                        : ". The disk hangs on " + hanging);
+    }
+
+    /** Returns the node that says that it leads, or else a silent one that some node follows. */
+    private Optional<String> leader() {
+        Set<String> followed = census.members()
+                .flatMap(node -> node.report().stream())
+                .map(NodeReport::leader)
+                .filter(peer -> !peer.isEmpty())
+                .map(Member::nodeOf)
+                .collect(Collectors.toSet());
+        return Stream.of(names(census::leads), names(node -> node.report().isEmpty() && followed.contains(node.name())))
+                .filter(names -> !names.isEmpty())
+                .findFirst();
+    }
+
+    private String obstacle() {
+        Optional<String> silent = clause(NodeState.SILENT, "does not answer", "do not answer");
+        if (silent.isPresent()) {
+            return "That needs all nodes but " + silent.get();
+        }
+        String others = names(node -> node.report()
+                .filter(report -> !report.card().members().equals(own.card().members()))
+                .isPresent());
+        return others.isEmpty() ? "If this lasts: read its log" : "Its --cluster differs from that of " + others;
+    }
+
+    private String apartFrom(String leader) {
+        String name = own.card().node();
+        if (own.card().hasData()) {
+            return " has data for a new cluster but " + leader + " leads another one. Read the log of " + name;
+        }
+        if (!own.card().isInGroup()) {
+            return " is new and " + leader + " leads without it. If this lasts: add it with "
+                    + (census.isFurther(census.self()) ? "" : "claviger cluster replace " + name + " or with ")
+                    + "claviger cluster add";
+        }
+        if (own.leader().isEmpty()) {
+            return " does not hear from the leader " + leader
+                    + ". Check its address and that it was not removed: claviger cluster status";
+        }
+        if (census.state(census.self()) != NodeState.WITH_LEADER) {
+            return " gets the data from the leader " + leader + " and is no member yet. See claviger cluster status";
+        }
+        return names(census::leads).isEmpty()
+                ? " cannot reach the port for nodes of the leader " + leader
+                        + ". Check the firewall and the certificate and the log of " + leader
+                : " cannot reach this port of the leader " + leader
+                        + ". Check --listen and the ports and the firewall of " + leader;
+    }
+
+    private Optional<String> clause(NodeState state, String ofOne, String ofSeveral) {
+        Predicate<Seen> hasState = node -> census.state(node) == state;
+        long count = census.nodes().stream().filter(hasState).count();
+        return count == 0 ? Optional.empty() : Optional.of(names(hasState) + " " + (count == 1 ? ofOne : ofSeveral));
+    }
+
+    private String names(Predicate<Seen> wanted) {
+        return census.nodes().stream().filter(wanted).map(Seen::name).collect(Collectors.joining(" and "));
+    }
+}

@@ -1,0 +1,64 @@
+package io.claviger.server.cluster.survey;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.cluster.raft.LogGauges;
+import java.util.Optional;
+
+/**
+ * The facts about one node.
+ *
+ * @param peer its id as a member; empty if that is unknown
+ * @param reply the last answer from its address
+ * @param link present for the other members while this node leads
+ */
+record Seen(String name, ServerAddress address, String peer, Reply reply, Optional<LogGauges.Link> link) {
+    /**
+     * The answer from an address.
+     *
+     * @param report empty if none came
+     * @param standing see {@link NodeReport#standing}
+     * @param silence why no answer came, beginning with the address
+     */
+    record Reply(Optional<NodeReport> report, NodeState standing, String silence) {
+        static Reply of(NodeReport report, NodeState standing) {
+            return new Reply(Optional.of(report), standing, "");
+        }
+
+        static Reply none(String silence) {
+            return new Reply(Optional.empty(), NodeState.SILENT, silence);
+        }
+    }
+
+    /** Returns the name of another node that answers at this member's address. */
+    Optional<String> occupant() {
+        return reply.report.map(report -> report.card().node()).filter(other -> !peer.isEmpty() && !other.equals(name));
+    }
+
+    /** Returns the answer of this node; empty if it has given none. */
+    Optional<NodeReport> report() {
+        return occupant().isPresent() ? Optional.empty() : reply.report;
+    }
+
+    Optional<NodeReport.Details> details() {
+        return report().flatMap(NodeReport::details);
+    }
+
+    /** Returns the index of the last entry on its disk, if that is known. */
+    Optional<Long> stored() {
+        return link.map(LogGauges.Link::stored).or(() -> details().map(NodeReport.Details::stored));
+    }
+
+    boolean diskHangs() {
+        return link.map(LogGauges.Link::diskHangs)
+                .or(() -> details().map(NodeReport.Details::diskHangs))
+                .orElse(false);
+    }
+
+    boolean isDiskFull() {
+        return report().filter(report -> report.vitals().diskFull()).isPresent();
+    }
+
+    Optional<String> obstacle() {
+        return details().map(NodeReport.Details::obstacle).filter(text -> !text.isEmpty());
+    }
+}

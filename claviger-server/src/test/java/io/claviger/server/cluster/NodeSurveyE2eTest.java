@@ -1,0 +1,162 @@
+package io.claviger.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.history.History;
+import io.claviger.server.log.FaultyDisk;
+import io.claviger.server.sequencer.Sequencer;
+import io.claviger.testkit.FreePorts;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import io.netty.util.concurrent.DefaultEventExecutor;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Asks three nodes with JRaft in this process about their states, while their disks fail. */
+@Tag("full")
+@Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class NodeSurveyE2eTest {
+    private final Map<String, ServerAddress> members = new TreeMap<>();
+    private final List<Node> nodes = new ArrayList<>();
+    private final List<Throwable> failures = new CopyOnWriteArrayList<>();
+
+    private final class Node implements ClusterNode.Roles {
+        final FaultyDisk disk = new FaultyDisk();
+        final DefaultEventExecutor loop = new DefaultEventExecutor();
+        final ClusterNode server;
+        final ClusterControl control;
+        volatile Optional<String> problem = Optional.empty();
+
+        Node(Path folder, String name) throws IOException {
+            ClusterConfig config = new ClusterConfig(name, members, Optional.empty(), Duration.ofSeconds(5));
+            server = new ClusterNode(
+                    config,
+                    folder.resolve(name),
+                    disk::open,
+                    () -> "",
+                    Duration.ofSeconds(5),
+                    loop,
+                    new History(),
+                    this,
+                    failures::add);
+            control = server.control();
+            nodes.add(this);
+        }
+
+        Response.Nodes ask(Request.ManageNodes request) {
+            return control.answer(request).toCompletableFuture().join();
+        }
+
+        List<String> states() {
+            return ask(Request.ManageNodes.list(1)).nodes().stream()
+                    .map(Response.Node::state)
+                    .toList();
+        }
+
+        @Override
+        public void lead(Sequencer sequencer, ClusterControl unused) {}
+
+        @Override
+        public void follow(String leader) {}
+
+        @Override
+        public Optional<InetSocketAddress> front(String name) {
+            return Optional.empty();
+        }
+
+        @Override
+        public Optional<String> problem() {
+            return problem;
+        }
+    }
+
+    @AfterEach
+    void end() throws IOException {
+        for (Node node : nodes) {
+            node.disk.repair();
+            node.server.close();
+            var unused = node.loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
+        assertThat(failures).isEmpty();
+    }
+
+    private static void await(Callable<Boolean> condition) throws Exception {
+        while (!condition.call()) {
+            Thread.sleep(100);
+        }
+    }
+
+    private static String awaitMessage(Node node, String part) throws InterruptedException {
+        String message = node.server.survey().nextStep();
+        for (; !message.contains(part); message = node.server.survey().nextStep()) {
+            Thread.sleep(100);
+        }
+        return message;
+    }
+
+    @Test
+    void L11_L12_aNodeThatCannotServeOrConfirmOrVoteIsNamed_untilItIsRepaired(@TempDir Path folder) throws Exception {
+        for (String name : List.of("a", "b", "c")) {
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
+        }
+        Node a = new Node(folder, "a");
+        Node b = new Node(folder, "b");
+        Node c = new Node(folder, "c");
+        List<String> healthy = List.of("leads", "follows", "follows");
+        await(() -> a.states().equals(healthy));
+        assertThat(b.control.unready()).isEmpty();
+        assertThat(b.control.nodeMetrics(Map.of("server", Instant.ofEpochSecond(7))))
+                .contains(
+                        "claviger_node_role{node=\"b\",role=\"follower\"} 1.0",
+                        "claviger_node_elections_total{node=\"b\"} 1.0",
+                        "timestamp_seconds{certificate=\"server\",node=\"b\"} 7.0");
+
+        c.problem = Optional.of("cannot reach the leader");
+        await(() -> a.control
+                .refresh()
+                .thenApply(asked -> a.control.spare() == 0)
+                .toCompletableFuture()
+                .join());
+        assertThat(c.control.unready()).contains("node c is not ready: cannot reach the leader");
+        c.problem = Optional.empty();
+
+        // No client writes, so only the leader's own entries show the fault and its end.
+        b.disk.hang();
+        await(() -> a.states().equals(List.of("leads", "follows, disk hangs", "follows")));
+        assertThat(a.control.spare()).isZero();
+        assertThat(b.control.unready()).contains("node b is not ready: disk hangs");
+        assertThat(a.ask(Request.ManageNodes.lead(1, "b")).problem()).contains("cannot lead", "disk hangs");
+        b.disk.repair();
+        await(() -> a.states().equals(healthy));
+
+        b.disk.hang();
+        // Without the transfer of the leadership that a clean stop makes.
+        a.server.log().close();
+        assertThat(awaitMessage(b, "The disk of this node hangs")).doesNotContain("can reach this one");
+        assertThat(awaitMessage(c, "The disk of node b hangs")).contains("node a at ", "Repair the disk");
+
+        assertThat(c.control.nodeMetrics(Map.of()))
+                .contains("role=\"none\"} 1.0", "claviger_node_ready{node=\"c\"} 0.0");
+        b.disk.repair();
+        await(() -> c.control.unready().isEmpty());
+    }
+}

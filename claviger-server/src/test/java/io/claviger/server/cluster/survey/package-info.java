@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.server.cluster.survey;
+
+import org.jspecify.annotations.NullMarked;
