@@ -137,3 +137,43 @@ tests:
             exp_annotations:
               summary: shop-1 cannot read the state of the jobs
               description: An overdue job would raise no alert. Look at its log and its load.
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_cluster_nodes_failed{job="claviger", instance="lock-1"}', values: "1 1 1 0 0 0"}
+      - {series: 'claviger_cluster_nodes_unhealthy{job="claviger", instance="lock-1"}', values: "1 1 1 1 1 1"}
+      - {series: 'claviger_node_ready{instance="lock-1"}', values: "1 0 1 0 0 0"}
+      - {series: 'claviger_node_elections_total{job="nodes", instance="lock-1"}', values: "1x30 2 3 4 1x30 2+1x10"}
+      - {series: 'claviger_node_certificate_expiry_timestamp_seconds{instance="lock-1", certificate="server"}', values: "1209750x5"}
+    alert_rule_test:
+      - {alertname: ClavigerNodeUnhealthy, eval_time: 2m}
+      - alertname: ClavigerNodeUnhealthy
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: claviger}
+            exp_annotations:
+              summary: A node answers, but confirms no changes or serves no clients
+              description: Stop no other node. `claviger cluster status` names the node and the reason.
+      - {alertname: ClavigerNodeNotReady, eval_time: 3m}
+      - alertname: ClavigerNodeNotReady
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: lock-1}
+            exp_annotations:
+              summary: lock-1 is not ready
+              description: It has no leader, or cannot work with it. Its page /node/ready and its log name the reason.
+      - {alertname: ClavigerFrequentElections, eval_time: 40m}
+      - alertname: ClavigerFrequentElections
+        eval_time: 75m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: nodes}
+            exp_annotations:
+              summary: The leader of the cluster changes often
+              description: Each change interrupts the clients. Look for pauses and slow disks. On slow links, raise --election-timeout.
+      - {alertname: ClavigerCertificateExpires, eval_time: 2m}
+      - alertname: ClavigerCertificateExpires
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: lock-1, certificate: server}
+            exp_annotations:
+              summary: The certificate server of lock-1 expires within 14 days
+              description: Then no new connection succeeds. Renew it, for example with `claviger certs renew`.

@@ -1,4 +1,5 @@
 # Alert rules for Prometheus. The job of Claviger's servers is called "claviger".
+# The metrics of single nodes need a second job, for /node/metrics.
 groups:
   - name: claviger
     rules:
@@ -18,6 +19,37 @@ groups:
         annotations:
           summary: A node of the cluster does not answer the others
           description: If more nodes fail, clients cannot take locks. `claviger cluster status` names the node.
+
+      - alert: ClavigerNodeUnhealthy
+        expr: max by (job) (claviger_cluster_nodes_unhealthy - claviger_cluster_nodes_failed) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A node answers, but confirms no changes or serves no clients"
+          description: Stop no other node. `claviger cluster status` names the node and the reason.
+
+      - alert: ClavigerNodeNotReady
+        expr: claviger_node_ready == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          description: It has no leader, or cannot work with it. Its page /node/ready and its log name the reason.
+
+      - alert: ClavigerFrequentElections
+        # A rolling restart of seven nodes can cause seven.
+        expr: max by (job) (increase(claviger_node_elections_total[30m])) > 7
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader of the cluster changes often"
+          description: Each change interrupts the clients. Look for pauses and slow disks. On slow links, raise --election-timeout.
+
+      - alert: ClavigerCertificateExpires
+        expr: claviger_node_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate {{ $labels.certificate }} of {{ $labels.instance }} expires within 14 days"
+          description: Then no new connection succeeds. Renew it, for example with `claviger certs renew`.
 
       - alert: ClavigerStateDiffers
         # The range keeps the alert through an election.

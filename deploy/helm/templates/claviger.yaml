@@ -148,10 +148,11 @@ spec:
           # A server is ready when it can answer clients, by itself or through the leader. There is no liveness probe: a
           # server that cannot go on ends, and a restart does not help one that waits for the majority.
           # /health/ready would take a full server out of the service, and its holders could neither renew nor release.
+          # /node/ready also fails while a node confirms no changes, so that an update or an eviction waits for it.
           readinessProbe:
             httpGet:
               scheme: HTTPS
-              path: /health/serving
+              path: {{ ternary "/node/ready" "/health/serving" $cluster }}
               port: 3145
             periodSeconds: 5
             timeoutSeconds: 4
