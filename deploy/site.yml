@@ -32,6 +32,7 @@ nav:
       - Kubernetes: kubernetes.md
       - Security: security.md
       - Permissions: permissions.md
+      - Reverse proxy: proxy.md
       - Cluster: cluster.md
       - Backup and recovery: recovery.md
       - Monitoring: monitoring.md

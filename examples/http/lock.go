@@ -7,11 +7,13 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	"net/http"
 	"os"
 	"os/signal"
+	"strings"
 	"time"
 )
 
@@ -23,6 +25,9 @@ type answer struct {
 	validUntil     time.Time
 }
 
+// A proxy answers 502 or 504 while the server restarts.
+func (a answer) unavailable() bool { return a.status >= 502 && a.status <= 504 }
+
 var client = http.Client{
 	Timeout:       10 * time.Second,
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -30,14 +35,14 @@ var client = http.Client{
 
 func call(ctx context.Context, method, url string, body []byte) (a answer) {
 	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
-	if err != nil {
-		return answer{status: 400, Message: "invalid URL"}
+	if err != nil || request.URL.Host == "" || !strings.HasPrefix(request.URL.Scheme, "http") {
+		return answer{status: 400, Message: "set LOCKS to a URL such as http://localhost:3145"}
 	}
 	request.Header.Set("Content-Type", "application/json")
 	sent := time.Now()
 	response, err := client.Do(request)
-	if err != nil { // The error contains the secret id.
-		return answer{status: 503, Message: "no answer"}
+	if err != nil { // The outer error contains the secret id.
+		return answer{status: 503, Message: errors.Unwrap(err).Error()}
 	}
 	defer response.Body.Close()
 	json.NewDecoder(response.Body).Decode(&a)
@@ -57,14 +62,22 @@ func pause(ctx context.Context, length time.Duration) bool {
 }
 
 func withLock(ctx context.Context, name string, work func(context.Context, int64) error) error {
-	url := os.Getenv("LOCKS") + "/api/v1/requests/" + rand.Text()
-	defer call(context.Background(), "DELETE", url, nil)
-
+	url := strings.TrimRight(os.Getenv("LOCKS"), "/") + "/api/v1/requests/" + rand.Text()
 	body, _ := json.Marshal(map[string]any{"name": name, "ttl_seconds": 30, "wait_seconds": 5})
 	grant := call(ctx, "PUT", url, body)
+	defer func() {
+		lease, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		defer cancel()
+		for call(lease, "DELETE", url, nil).unavailable() && grant.status == 200 && pause(lease, time.Second) {
+		}
+	}()
 	for ; grant.status != 200; grant = call(ctx, "PUT", url, body) {
-		if grant.status != 429 && grant.status != 503 || grant.State == "" && !pause(ctx, time.Second) {
+		if grant.status != 429 && !grant.unavailable() || ctx.Err() != nil {
 			return fmt.Errorf("no lock: %d %s", grant.status, grant.Message)
+		}
+		if grant.State == "" {
+			log.Printf("trying again: %d %s", grant.status, grant.Message)
+			pause(ctx, time.Second)
 		}
 	}
 

@@ -1,9 +1,18 @@
 // Holds a lock through the HTTP API. See docs/languages.md.
+import { Buffer } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { URL } from 'node:url';
 
 async function withLock(name, work) {
-  const url = `${process.env.LOCKS}/api/v1/requests/${randomUUID()}`;
+  if (!/^https?:/i.test(process.env.LOCKS) || !URL.canParse(process.env.LOCKS)) {
+    throw new Error('set LOCKS to a URL such as http://localhost:3145');
+  }
+  const { origin, pathname, password } = new URL(process.env.LOCKS);
+  const url = `${origin}${pathname.replace(/\/+$/, '')}/api/v1/requests/${randomUUID()}`;
+  const headers = { 'Content-Type': 'application/json' };
+  if (password) headers.Authorization = `Basic ${Buffer.from(`:${decodeURIComponent(password)}`).toString('base64')}`;
+  const unavailable = answer => [502, 503, 504].includes(answer.status);
   const stop = new AbortController();
   let expiry, validUntil;
 
@@ -11,14 +20,14 @@ async function withLock(name, work) {
     const sent = Date.now();
     try {
       const response = await fetch(url + path, {
-        method, body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' },
+        method, body: JSON.stringify(body), headers,
         redirect: 'manual', signal: AbortSignal.timeout(body ? 10_000 : 5_000),
       });
       const answer = await response.json().catch(() => ({}));
       if (response.status === 200 && answer.state !== 'held') throw new Error('incomplete answer');
-      return { ...answer, status: response.status, sent };
+      return { message: `status ${response.status}`, ...answer, status: response.status, sent };
     } catch (error) {
-      return { status: 503, message: error.message };
+      return { status: 503, message: error.cause?.message || error.cause?.code || error.message };
     }
   }
   function extend(answer) {
@@ -40,8 +49,11 @@ async function withLock(name, work) {
     const giveUp = Date.now() + 600_000;
     let grant;
     while ((grant = await call('PUT', '', { name, ttl_seconds: 30, wait_seconds: 5 })).status !== 200) {
-      if (![429, 503].includes(grant.status) || Date.now() > giveUp) throw new Error(`no lock: ${grant.message}`);
-      if (!grant.state) await sleep(1000);
+      const repeat = grant.status === 429 || unavailable(grant);
+      if (!repeat || Date.now() > giveUp) throw new Error(`no lock: ${grant.message}`);
+      if (grant.state) continue;
+      console.error(`trying again: ${grant.message}`);
+      await sleep(1000);
     }
     extend(grant);
     renew().catch(error => stop.abort(error));
@@ -50,7 +62,9 @@ async function withLock(name, work) {
   } finally {
     stop.abort();
     clearTimeout(expiry);
-    await call('DELETE', '');
+    // After that, the lease has ended anyway.
+    const giveUp = Date.now() + 30_000;
+    while (unavailable(await call('DELETE', '')) && validUntil && Date.now() < giveUp) await sleep(1000);
   }
 }
 

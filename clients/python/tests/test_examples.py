@@ -1,53 +1,18 @@
 """Runs examples/http, and the code blocks of docs/languages.md and docs/python.md."""
 
-import contextlib
+import os
 import re
-import shutil
 import subprocess
-import sys
 
 import pytest
-from servers import LIMIT, PACKAGE, ROOT, environment, until
-
-FILES = {"python": "example.py", "sh": "example.sh", "js": "lock.mjs", "go": "lock.go"}
-TOOLS = {"python": [sys.executable], "sh": ["sh", "curl", "jq", "timeout"], "js": ["node"], "go": ["go"]}
-JOB = '#!/bin/sh\necho "step 0 with token $CLAVIGER_TOKEN"\nread -r status\nexit "$status"\n'
-
-
-def blocks(language):
-    page = "docs/python.md" if language == "python" else "docs/languages.md"
-    return re.findall(f"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
+from examples import FILES, blocks, prepare
+from servers import LIMIT, PACKAGE, environment, reserved_port, until
 
 
 @pytest.fixture(scope="module")
 def example(request, server, tmp_path_factory):
-    """Starts the first example of a language."""
-    language, folder = request.param, tmp_path_factory.mktemp("example")
-    for tool in TOOLS[language]:
-        if not shutil.which(tool):
-            pytest.skip(f"there is no {tool}")
-    if language in ("js", "go"):
-        shutil.copy(ROOT / "examples/http" / FILES[language], folder)
-    else:
-        (folder / FILES[language]).write_text(blocks(language)[0])
-    (folder / "job.sh").write_text(JOB)
-    (folder / "job.sh").chmod(0o755)
-    command = [TOOLS[language][0], FILES[language]]
-    if language == "go":
-        subprocess.run(["go", "build", "-o", "example", "lock.go"], cwd=folder, check=True, timeout=5 * LIMIT)
-        command = ["./example"]
-
-    @contextlib.contextmanager
-    def start(url=server.url):
-        variables = environment(LOCKS=url, CLAVIGER_URL=url, PYTHONPATH=str(PACKAGE / "src"))
-        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-        with subprocess.Popen(command, cwd=folder, env=variables, text=True, **pipes) as process:
-            try:
-                yield process
-            finally:
-                process.kill()
-
-    return start
+    start = prepare(request.param, tmp_path_factory.mktemp("example"))
+    return lambda url=server.url: start(url)
 
 
 @pytest.mark.parametrize("example", FILES, indirect=True)
@@ -93,6 +58,34 @@ def test_the_script_repeats_a_call_without_an_answer(example, client, server, pr
         earlier.release()
         _, errors = process.communicate("0\n", LIMIT)
     assert process.returncode == 0 and server.is_free("deploy"), errors
+
+
+def test_at_a_terminal_the_job_of_the_script_reads_an_answer_and_stops_at_ctrl_c(server, tmp_path):
+    prepare("sh", tmp_path)
+    child = 'trap "" TERM; read -r answer; echo "$answer"; sleep 100; echo finished'
+    (tmp_path / "job.sh").write_text(f"#!/bin/sh\nsh -c '{child}'\necho finished\n")
+    keyboard, terminal = os.openpty()
+    command = ["env", "--default-signal=INT", "setsid", "--ctty", "sh", "example.sh"]
+    variables = environment(LOCKS=server.url)
+    with subprocess.Popen(command, cwd=tmp_path, env=variables, stdin=terminal, stdout=subprocess.PIPE) as process:
+        os.write(keyboard, b"yes\n")
+        assert process.stdout.readline() == b"yes\n"
+        os.write(keyboard, b"\x03")
+        assert process.stdout.read() == b""
+    os.close(keyboard)
+    os.close(terminal)
+    assert process.returncode == 1 and server.is_free("deploy")
+
+
+@pytest.mark.parametrize("example", ["js", "go"], indirect=True)
+def test_an_example_says_why_it_has_no_answer_and_shows_no_secret(example):
+    for wrong in "", "any:sesame@", "http://any:sesame@":
+        with example(wrong) as process:
+            _, errors = process.communicate(timeout=LIMIT)
+        assert process.returncode == 1 and "set LOCKS" in errors and "sesame" not in errors
+    with reserved_port() as closed, example(f"http://any:sesame@127.0.0.1:{closed.getsockname()[1]}") as process:
+        line = process.stderr.readline()
+    assert "refused" in line.lower() and "sesame" not in line and "requests/" not in line
 
 
 def test_the_one_time_job(server, start):

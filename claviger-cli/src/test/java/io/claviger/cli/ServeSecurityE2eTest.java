@@ -137,6 +137,7 @@ class ServeSecurityE2eTest {
                 "--tls-cert=absent.pem --tls-key=absent    | TLS certificate file absent.pem: no such file",
                 "--password-file=absent                    | password file absent: no such file",
                 "--access-file=absent                      | access file absent: no such file",
+                "--trusted-proxy=::1,proxy                 | --trusted-proxy is invalid: 'proxy' is no IP address",
                 "--password-file=/                         | password file /: is a directory",
                 "--password=                               | --password is invalid: the password is empty",
                 "--password=open-sesame --password-file=x  | --password cannot be combined with --password-file",

@@ -5,7 +5,9 @@ import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig.NodeTls;
 import io.claviger.server.security.Security;
+import io.claviger.server.security.TrustedProxies;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** The options of {@code claviger serve} for encryption and authentication. */
@@ -32,6 +34,12 @@ final class SecurityOptions {
     @Option(name = "--access-file", label = "FILE", description = "identities and their roles; see claviger access")
     private Optional<Path> accessFile = Optional.empty();
 
+    @Option(
+            name = "--trusted-proxy",
+            label = "IPS",
+            description = "believe the X-Forwarded-For of these IPs or networks")
+    private List<String> proxies = List.of();
+
     @Option(name = "--insecure", description = "accept other hosts without encryption or password")
     boolean insecure;
 
@@ -56,6 +64,11 @@ final class SecurityOptions {
             password.ifPresent(security::password);
         } catch (IllegalArgumentException e) {
             throw new BadOptionException(PASSWORD, "is invalid: " + e.getMessage());
+        }
+        try {
+            security.trustedProxies(TrustedProxies.parse(String.join(",", proxies)));
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--trusted-proxy", "is invalid: " + e.getMessage());
         }
         return security.build();
     }

@@ -41,6 +41,9 @@ import org.junit.jupiter.api.Tag;
 abstract class BrowserTest {
     static final double PATIENCE_MILLIS = 20_000;
 
+    /** A name for loopback that the browser treats like that of another machine. */
+    static final String NAMED_HOST = "locks.test";
+
     private static final Path SCREENSHOTS = Path.of("target", "screenshots");
 
     private static @Nullable Playwright playwright;
@@ -53,17 +56,22 @@ abstract class BrowserTest {
 
     @BeforeAll
     static void launch() {
-        Optional<Path> chromium = chromium();
+        Optional<Path> chromium = find("chromium", "chromium-browser", "google-chrome");
         assumeTrue(chromium.isPresent(), "skipped: there is no chromium in PATH");
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        browser = playwright.chromium().launch(new LaunchOptions().setExecutablePath(chromium.get()));
+        browser = playwright
+                .chromium()
+                .launch(new LaunchOptions()
+                        .setExecutablePath(chromium.get())
+                        .setArgs(List.of(
+                                "--no-proxy-server", "--host-resolver-rules=MAP " + NAMED_HOST + " 127.0.0.1")));
     }
 
-    private static Optional<Path> chromium() {
+    /** Returns the first of these programs in PATH. */
+    static Optional<Path> find(String... programs) {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-                .flatMap(folder -> Stream.of("chromium", "chromium-browser", "google-chrome")
-                        .map(name -> Path.of(folder, name)))
+                .flatMap(folder -> Stream.of(programs).map(name -> Path.of(folder, name)))
                 .filter(Files::isExecutable)
                 .findFirst();
     }

@@ -1,6 +1,8 @@
 package io.claviger.lab.console;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
@@ -10,18 +12,29 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
 import io.claviger.server.security.Security;
+import io.claviger.testkit.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Takes away the server, or the password. */
+/** Takes away the server or the password, also behind a reverse proxy. */
 class ConsoleFaultsE2eTest extends BrowserTest {
     /** Starts the server again, at the address that the browser knows. */
     private void restart(Security security) throws ServerStartException {
         int http = port("HTTP");
         server.close();
+        startAt(http, security);
+    }
+
+    private void startAt(int http, Security security) throws ServerStartException {
         server = ClavigerServer.start(ServerConfig.builder()
                 .textPort(0)
                 .grpcPort(ServerConfig.OFF)
@@ -56,6 +69,60 @@ class ConsoleFaultsE2eTest extends BrowserTest {
                 .httpPort(http)
                 .build());
         assertThat(banner).not().isVisible(new IsVisibleOptions().setTimeout(PATIENCE_MILLIS));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"nginx, defaults", "haproxy, manual"})
+    void H7_theConsoleWorksUnderThePrefixOfAProxy(String program, String configuration, @TempDir Path folder)
+            throws Exception {
+        restart(password("right"));
+        String console = startProxy(program, configuration, folder) + "/locks/";
+        List<String> asked = new ArrayList<>();
+        page.onRequest(request -> asked.add(request.url()));
+        page.navigate(console + "#/lock/db%2Fmigrate");
+        signIn(page, "right");
+        assertShows(main(), "db/migrate");
+        int http = port("HTTP");
+        server.close();
+        assertShows(page.getByRole(AriaRole.ALERT), "No response from " + NAMED_HOST);
+        startAt(http, password("right"));
+        client("right", "flyway", "db-1").lock("db/migrate").acquire();
+        press("Force release…");
+        press("Stop flyway");
+        assertShows(main(), "by the console at 127.0.0.1");
+        assertThat(asked).contains(console + "health/serving").allMatch(url -> url.startsWith(console));
+    }
+
+    @Test
+    void H7_aConsoleUnderAnotherPrefixDoesNotGetThePassword(@TempDir Path folder) throws Exception {
+        restart(password("right"));
+        String proxy = startProxy("nginx", "defaults", folder);
+        page.navigate(proxy + "/locks/");
+        signIn(page, "right");
+        assertShows(main(), "No lock is held");
+        page.navigate(proxy + "/other/");
+        assertShows(main(), "Sign in to");
+    }
+
+    /** Returns the origin of a new proxy. */
+    private String startProxy(String program, String configuration, Path folder) throws IOException {
+        assumeTrue(find(program).isPresent(), "skipped: there is no " + program + " in PATH");
+        int port = FreePorts.next();
+        Process proxy = new ProcessBuilder(
+                        "../reverse-proxy", program, configuration, "" + port, "" + port("HTTP"), folder.toString())
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        open.add(() -> proxy.destroyForcibly().waitFor());
+        page.waitForCondition(() -> isOpen(port) || !proxy.isAlive());
+        return "http://" + NAMED_HOST + ":" + port;
+    }
+
+    private static boolean isOpen(int port) {
+        try (Socket probe = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            return probe.isConnected();
+        } catch (IOException refused) {
+            return false;
+        }
     }
 
     @Test
