@@ -69,6 +69,10 @@ class HttpSharesTest {
         } while (reply.status() == 204);
         assertThat(reply.http().body()).contains("limit_reached", "writes with an Idempotency-Key");
         assertThat(List.of(lock("billing"), lock("hr"))).containsOnly("200 held");
+        assertThat(as("billing")
+                        .delete("record?key=billing/a", "Idempotency-Key", "k")
+                        .status())
+                .isEqualTo(204);
         assertThat(write("hr").status()).isEqualTo(204);
     }
 
