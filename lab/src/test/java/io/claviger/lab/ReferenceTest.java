@@ -3,6 +3,7 @@ package io.claviger.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.LdlmConfig;
+import io.claviger.server.security.MemoryPlan;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -64,33 +65,22 @@ class ReferenceTest {
             arrival of a request             | %d seconds            | 1       | server.http.route.HttpLimits#ARRIVAL
             an idle connection               | %d seconds            | 1       | server.http.route.HttpLimits#IDLE
             LDLM's sessions                  | %,d                   | 1       | server.http.route.HttpLimits#MAX_SESSIONS
-            locks, sessions and records      | 1/%d.                 | 1       | server.sequencer.VolatileSequencer#HEAPS_PER_ROOM
-            records alone                    | 1/%d,                 | 1       | server.sequencer.VolatileSequencer#HEAPS_PER_RECORD_ROOM
             records alone                    | %d MiB                | 1048576 | engine.Limits#MAX_RECORD_BYTES
-            commands and refusals            | 1/%d,                 | 1       | server.durable.WaitingCommands#PART_OF_HEAP
-            commands and refusals            | %d MiB                | 1048576 | server.durable.WaitingCommands#MAX_BYTES
-            unfinished and waiting           | 1/%d                  | 1       | server.security.Backlog#PART_OF_MEMORY
             connections:                     | %d KiB for native     | 1024    | server.security.Places#PLAIN_BYTES
             connections:                     | %d KiB for HTTP       | 1024    | server.http.route.HttpLimits#CONNECTION_BYTES
             connections:                     | %d KiB for gRPC       | 1024    | server.grpc.GrpcLimits#CONNECTION_BYTES
             connections:                     | %d KiB more with TLS  | 1024    | server.security.Guard#TLS_BYTES
-            connections:                     | 1/%d;                 | 1       | server.security.Places#PART_OF_HEAP
             HTTP calls that wait             | %d KiB                | 1024    | server.security.Places#WAITING_BYTES
             HTTP calls that wait             | %,d calls             | 1       | server.security.Places#MAX_WAITING
             responses that a native          | plus 1/%d             | 1       | engine.MemoryAdmission#PART_OF_FREE
             unanswered commands              | %d MiB                | 1048576 | server.sequencer.CommandBytes#MAX_PER_CONNECTION
             HTTP requests in progress        | above %d KiB          | 1024    | server.http.route.HttpLimits#USUAL_BODY_BYTES
             HTTP requests in progress        | %d seconds            | 1       | server.http.route.HttpLimits#ENGINE
-            ids of deleted                   | 1/%d,                 | 1       | server.requests.EndedRequests#PART_OF_HEAP
             ids of deleted                   | at most %,d           | 1       | server.requests.EndedRequests#MAX_ENTRIES
             sorted parts                     | %d of each            | 1       | engine.SortedWindows#MAX_WINDOWS
             sorted parts                     | 1/%d                  | 1       | engine.SortedWindows#WINDOWS_PER_TABLE
-            the holders of one lock          | 1/%d,                 | 1       | server.wire.Questions#HOLDERS_PART_OF_HEAP
-            the holders of one lock          | %d MiB                | 1048576 | server.wire.Questions#MAX_HOLDERS_BYTES
             a page of                        | %d MiB                | 1048576 | server.wire.Questions#ANSWER_BYTES
             copies for searches              | above %d waiting      | 1       | server.admin.SharedCopy#MAX_WAITING
-            the copy for a snapshot          | 1/%d of the heap      | 1       | server.durable.HeapReserve#PART_OF_HEAP
-            the copy for a snapshot          | %d MiB                | 1048576 | server.durable.HeapReserve#MAX_BYTES
             history                          | %,d releases          | 1       | server.history.EventStore#MAX_EVENTS
             addresses with wrong passwords   | %,d                   | 1       | server.security.Throttle#MAX_ADDRESSES
             """)
@@ -106,16 +96,10 @@ class ReferenceTest {
         Duration pinging = LdlmConfig.DEFAULT.keepAliveEvery().plus(LdlmConfig.DEFAULT.keepAliveWithin());
         assertLimit(vanished, "%d seconds with gRPC", pinging.toSeconds());
 
-        double ofRoom = 1.0 / value("engine.MemoryAdmission#PART_OF_REPLIES")
-                + 1.0 / value("engine.MemoryAdmission#PART_OF_RESERVE");
-        assertLimit(
-                "responses that a native",
-                "1/%d,",
-                Math.round(value("server.sequencer.VolatileSequencer#HEAPS_PER_ROOM") / ofRoom));
-        assertLimit(
-                "HTTP requests in progress",
-                "1/%d",
-                value("server.security.Backlog#PART_OF_MEMORY") * value("server.http.route.Bodies#PART_OF_BACKLOG"));
+        // MemoryPlanTest compares the parts of the heap.
+        MemoryPlan small = new MemoryPlan(1 << 20);
+        assertLimit("the copy for a snapshot", "1/%d of the heap", small.heap() / small.freeBesideCopy());
+        assertLimit("the copy for a snapshot", "%d MiB", new MemoryPlan(Long.MAX_VALUE).freeBesideCopy() >> 20);
 
         int treeEntryBytes = 40;
         double inWindow = 1.0 / value("engine.SortedWindows#WINDOWS_PER_TABLE")
