@@ -20,6 +20,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.ee10.servlet.ServletApiRequest;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,6 +103,11 @@ final class Routes {
             return;
         }
         Api api = find(context.path()).api();
+        if (failure instanceof RejectedExecutionException || failure instanceof TimeoutException) {
+            // The engine is late, or this node no longer leads.
+            api.refusal(Refusal.CLOSING).answer(context);
+            return;
+        }
         // The rest of another path may be the secret id of a request.
         log.error(
                 "A request to {} failed", byPath.containsKey(context.path()) ? context.path() : api.prefix(), failure);
