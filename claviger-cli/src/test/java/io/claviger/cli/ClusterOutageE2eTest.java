@@ -118,6 +118,10 @@ class ClusterOutageE2eTest {
     }
 
     private void start(String name, String directory) throws Exception {
+        start(name, directory, true);
+    }
+
+    private void start(String name, String directory, boolean hasNodeCa) throws Exception {
         Path certificate = folder.resolve("node.pem");
         Path key = folder.resolve("key.pem");
         ClusterConfig.NodeTls files = new ClusterConfig.NodeTls(certificate, key, folder.resolve("ca.pem"));
@@ -132,7 +136,7 @@ class ClusterOutageE2eTest {
                                 .password(PASSWORD)
                                 .build())
                         .dataDirectory(folder.resolve(directory))
-                        .cluster(new ClusterConfig(name, members, Optional.of(files)))
+                        .cluster(new ClusterConfig(name, members, hasNodeCa ? Optional.of(files) : Optional.empty()))
                         .build()));
     }
 
@@ -201,6 +205,7 @@ class ClusterOutageE2eTest {
     void everyNodeExplainsItself() throws Exception {
         start("b", "b");
         await(() -> http("b", "GET /health/live"), "200 OK", "waits for the first start", "a and c do not answer");
+        await(() -> http("b", "GET /health/ready"), " 503 ");
         assertThat(run("b", "cluster", "status").out()).contains("waits for the first start");
         start("a", "a");
         start("c", "c");
@@ -215,6 +220,8 @@ class ClusterOutageE2eTest {
             stop("c");
             stop("a");
             await(() -> http("b", "GET /health/live"), "200 OK", NO_MAJORITY);
+            // Unlike the own pages of a node, this check waits for an election, as commands do.
+            await(() -> http("b", "GET /health/ready"), " 503 ", NO_MAJORITY);
             commandsNameTheMissingNodes();
             everyProtocolNamesTheMissingNodes();
             start("a", "a");
@@ -324,6 +331,14 @@ class ClusterOutageE2eTest {
         } finally {
             channel.shutdownNow();
         }
+    }
+
+    @Test
+    void S19_theDoctorSaysThatAPasswordDoesNotProtectThePortForNodes() throws Exception {
+        for (String name : NAMES) {
+            start(name, name, false);
+        }
+        await(() -> run("abc", "doctor").out(), "FAULT  The password does not protect the port for nodes", "--node-ca");
     }
 
     @Test

@@ -319,6 +319,11 @@ public final class RemoteAdmin implements AutoCloseable {
                 .filter(commit -> !commit.isEmpty());
     }
 
+    /** Returns the weaknesses that the server has found in its settings, each with its remedy. A server of 0.1.0 reports none. */
+    public List<String> warnings() {
+        return ((Response.Status) ask(Request.ReadStatus::new)).warnings();
+    }
+
     /** Returns the state of the server. */
     public ServerStatus status() {
         Response.ServerState state = ((Response.Status) ask(Request.ReadStatus::new)).state();

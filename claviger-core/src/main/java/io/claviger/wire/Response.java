@@ -93,8 +93,14 @@ public sealed interface Response {
      * The response to {@link Request.ReadStatus}.
      *
      * @param commit the {@linkplain Version#commit() commit} of the server; empty if it is not known
+     * @param warnings the weaknesses of its settings, each with its remedy
      */
-    record Status(long sequence, ServerState state, String commit) implements Response {
+    record Status(long sequence, ServerState state, String commit, List<String> warnings) implements Response {
+        /** Creates a response without warnings. */
+        public Status(long sequence, ServerState state, String commit) {
+            this(sequence, state, commit, List.of());
+        }
+
         /** Creates the response of a server whose commit is not known. */
         public Status(long sequence, ServerState state) {
             this(sequence, state, "");

@@ -120,9 +120,10 @@ public record ServerFrame(long applied, List<Response> responses) {
         } else if (response instanceof Status status) {
             out.writeByte(STATUS);
             write(status.state(), out);
-            if (!status.commit().isEmpty()) {
+            if (!status.commit().isEmpty() || !status.warnings().isEmpty()) {
                 out.writeText(""); // Clients read a denial here.
                 out.writeText(status.commit());
+                out.writeAll(status.warnings(), out::writeText);
             }
         } else if (response instanceof Nodes nodes) {
             out.writeByte(NODES);
@@ -260,7 +261,11 @@ public record ServerFrame(long applied, List<Response> responses) {
                 Response answer = readAnswer(type, sequence, part);
                 String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";
                 if (answer instanceof Status status && part.remaining() > 0) {
-                    answer = new Status(sequence, status.state(), part.readText());
+                    answer = new Status(
+                            sequence,
+                            status.state(),
+                            part.readText(),
+                            part.remaining() == 0 ? List.of() : part.readAll(part::readText));
                 }
                 responses.add(denial.isEmpty() ? answer : new Response.Denied(answer, denial));
             }

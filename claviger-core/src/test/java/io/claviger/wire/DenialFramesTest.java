@@ -39,6 +39,8 @@ class DenialFramesTest {
         Response.Status withCommit = new Response.Status(1, state, "0a1b2c3d");
 
         assertThat(read(withCommit)).containsExactly(withCommit);
+        Response.Status warning = new Response.Status(1, state, "", List.of("weak"));
+        assertThat(read(warning)).containsExactly(warning);
         assertThat(body(withCommit)).startsWith(body(new Response.Denied(new Response.Status(1, state), "")));
     }
 

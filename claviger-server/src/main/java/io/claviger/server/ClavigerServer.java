@@ -11,7 +11,6 @@ import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.security.Network;
-import io.claviger.server.security.NodeAuthority;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.server.sequencer.VolatileSequencer;
 import io.claviger.tls.BadSecurityFileException;
@@ -246,10 +245,6 @@ public final class ClavigerServer implements AutoCloseable {
 
     private static Guard openGuard(ServerConfig config, MemoryPlan memory) throws ServerStartException {
         try {
-            if (config.cluster().isPresent()) {
-                NodeAuthority.check(
-                        config.security(), config.cluster().get().tls().map(ClusterConfig.NodeTls::authority));
-            }
             return Guard.open(config.security(), config.maxConnections(), memory);
         } catch (BadSecurityFileException bad) {
             throw new ServerStartException(Reason.BAD_FILE, String.valueOf(bad.getMessage()), bad);

@@ -20,9 +20,14 @@ import java.util.Optional;
  * @param tls the certificates for connections between nodes; empty = without TLS, which is possible on one machine only
  * @param electionTimeout how long the leader may be silent before the others elect a new one: 1 s to 1 min, and the same
  *     on all nodes
+ * @param listen the address on which this node listens for the others; empty = its own entry in {@code members}
  */
 public record ClusterConfig(
-        String node, Map<String, ServerAddress> members, Optional<NodeTls> tls, Duration electionTimeout) {
+        String node,
+        Map<String, ServerAddress> members,
+        Optional<NodeTls> tls,
+        Duration electionTimeout,
+        Optional<ServerAddress> listen) {
     /**
      * The certificates for connections between nodes.
      *
@@ -85,13 +90,24 @@ public record ClusterConfig(
         this(node, members, tls, DEFAULT_ELECTION_TIMEOUT);
     }
 
+    /** Creates the settings of a node that listens on its own entry in {@code members}. */
+    public ClusterConfig(
+            String node, Map<String, ServerAddress> members, Optional<NodeTls> tls, Duration electionTimeout) {
+        this(node, members, tls, electionTimeout, Optional.empty());
+    }
+
+    /** Returns these settings for a node that listens on another address than the others use, as behind NAT. */
+    public ClusterConfig withListen(ServerAddress address) {
+        return new ClusterConfig(node, members, tls, electionTimeout, Optional.of(address));
+    }
+
     /**
      * Returns these settings with another election timeout.
      *
      * @throws IllegalArgumentException unless it is between 1 s and 1 min
      */
     public ClusterConfig withElectionTimeout(Duration timeout) {
-        return new ClusterConfig(node, members, tls, timeout);
+        return new ClusterConfig(node, members, tls, timeout, listen);
     }
 
     /**

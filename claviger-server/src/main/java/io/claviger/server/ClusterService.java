@@ -1,57 +1,62 @@
 package io.claviger.server;
 
-import io.claviger.ServerAddress;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
-import io.claviger.server.cluster.relay.Relay;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodeAddress;
+import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.cluster.relay.ClientPort;
+import io.claviger.server.cluster.relay.LeaderRoute;
+import io.claviger.server.cluster.relay.PortList;
+import io.claviger.server.cluster.relay.Role;
+import io.claviger.server.cluster.relay.Target;
 import io.claviger.server.history.History;
 import io.claviger.server.history.SharedHistory;
 import io.claviger.server.net.Front;
+import io.claviger.server.net.JdkListener;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.NodeTls;
 import io.claviger.server.sequencer.OutageSequencer;
 import io.claviger.server.sequencer.Sequencer;
+import io.claviger.tls.BadSecurityFileException;
+import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a node of a cluster. While this node leads, its fronts answer the clients. Otherwise, a {@link Relay}
- * in the place of each front passes the clients on to the leader. Both listen on the same addresses, one after the
- * other. Without a leader, the relays pass the clients on to {@link OutageFronts}.
+ * The service of a node of a cluster. Each {@link ClientPort} is bound once, and only the {@link Role} behind it changes.
+ * The fronts with the engine exist while this node leads. The standby fronts have no engine, and always exist.
  */
 final class ClusterService implements Service, ClusterNode.Roles {
     private static final long STEP_MILLIS = 500;
 
-    /** The name under which {@link #ports} has the key for relays. */
-    private static final String KEY = "key";
-
+    private final ServerConfig config;
     private final ClusterConfig cluster;
     private final Guard guard;
     private final EventLoopGroup loops;
+    private final EventLoopGroup httpLoop = Transport.newJdkLoop("claviger-http-port");
     private final EventExecutor machineLoop;
     private final Runnable shutdown;
     private final History history;
     private final Consumer<Throwable> halt;
-    private final String key;
-    private final OutageFronts outage;
-    private ServerConfig config;
+    private final List<ClientPort> ports = new CopyOnWriteArrayList<>();
+    private @Nullable PortList portList;
     private @Nullable ClusterNode node;
-    private volatile @Nullable Fronts leading;
-    private List<Relay> relays = List.of();
-    private volatile List<Front> current = List.of();
+    private @Nullable Fronts standby;
+    private @Nullable Fronts leading;
     private boolean closed;
 
     /**
@@ -78,45 +83,69 @@ final class ClusterService implements Service, ClusterNode.Roles {
         this.shutdown = shutdown;
         this.history = history;
         this.halt = halt;
-        this.key = guard.acceptRelays().key();
-        this.outage = new OutageFronts(this::outageFronts, key);
-    }
-
-    private Fronts outageFronts() {
-        ClusterNode member;
-        ServerConfig free;
-        synchronized (this) {
-            member = Objects.requireNonNull(node, "this node has not started");
-            free = config.withPorts(freePort(config.text()), freePort(config.grpc()), freePort(config.http()));
-        }
-        member.control().refresh().toCompletableFuture().join();
-        return new Fronts(
-                free,
-                guard,
-                loops,
-                machineLoop,
-                new OutageSequencer(member::outage),
-                shutdown,
-                history,
-                member.control());
-    }
-
-    private static int freePort(ListenAddress front) {
-        return front.isOpen() ? 0 : ServerConfig.OFF;
     }
 
     @Override
     public synchronized void open() throws ServerStartException {
-        openRelays();
-        // If a port was free to choose, the fronts must use the same one later.
-        config = config.withPorts(port("text"), port("gRPC"), port("HTTP"));
-        // The list of open fronts is incomplete while a new leader opens them, but other nodes ask just then.
-        String ports = ports();
+        NodeGuard nodeGuard;
         try {
-            node = new ClusterNode(
+            ClusterConfig.NodeTls files = cluster.tls().orElse(null);
+            nodeGuard = guard.joinCluster(
+                    config.security(),
+                    files == null ? null : NodeTls.of(files.certificate(), files.key(), files.authority()));
+        } catch (BadSecurityFileException bad) {
+            throw new ServerStartException(ServerStartException.Reason.BAD_FILE, String.valueOf(bad.getMessage()), bad);
+        }
+        PortList.Calls calls = calls(nodeGuard);
+        bind("text", config.text(), () -> Transport.bootstrap(loops), false);
+        bind("gRPC", config.grpc(), () -> Transport.bootstrap(loops), false);
+        bind(
+                "HTTP",
+                config.http(),
+                () -> Transport.bootstrap(httpLoop, new JdkListener()),
+                calls != PortList.Calls.NONE);
+        ClusterNode member = join(nodeGuard, calls);
+        node = member;
+        // This also loads gRPC and Jetty, so that a new leader starts quickly.
+        standby = newFronts(new OutageSequencer(member::outage), member.control());
+        standby.openBehind(ports, ClientPort::start);
+    }
+
+    private PortList.Calls calls(NodeGuard nodeGuard) {
+        if (!nodeGuard.isVerifiableByNodes()) {
+            return PortList.Calls.NONE;
+        }
+        if (nodeGuard.asksClients()) {
+            return PortList.Calls.CLIENT_CERTIFICATES;
+        }
+        return config.security().encrypts() ? PortList.Calls.TLS : PortList.Calls.PLAIN;
+    }
+
+    private void bind(String name, ListenAddress where, Supplier<ServerBootstrap> bootstrap, boolean forwardsCalls)
+            throws ServerStartException {
+        if (where.isOpen()) {
+            LeaderRoute route = new LeaderRoute(loops, forwardsCalls, cluster.electionTimeout());
+            Fronts.listen(
+                    name,
+                    where,
+                    address -> ports.add(new ClientPort(name, guard.places(), bootstrap.get(), address, route)));
+        }
+    }
+
+    private ClusterNode join(NodeGuard nodeGuard, PortList.Calls calls) throws ServerStartException {
+        try {
+            NodeAddress address = NodeAddress.of(cluster);
+            portList = new PortList(address, guard.relayed().orElseThrow().key(), calls);
+            String announcement = portList.announce(ports);
+            return new ClusterNode(
                     cluster,
                     config.dataDirectory().orElseThrow(),
-                    () -> ports,
+                    peer -> new NodePort(
+                            new Member(peer, address.advertised()),
+                            address.bound(),
+                            nodeGuard.tls().orElse(null),
+                            cluster.electionTimeout()),
+                    () -> announcement,
                     config.ldlm().leaseAfterRestart(),
                     machineLoop,
                     history,
@@ -127,43 +156,8 @@ final class ClusterService implements Service, ClusterNode.Roles {
         }
     }
 
-    private void openRelays() throws ServerStartException {
-        List<Relay> opened = new ArrayList<>();
-        relays = opened;
-        current = List.copyOf(opened);
-        for (Map.Entry<String, ListenAddress> front : addresses().entrySet()) {
-            if (front.getValue().isOpen()) {
-                Fronts.listen(
-                        front.getKey(),
-                        front.getValue(),
-                        address -> opened.add(
-                                new Relay(front.getKey(), guard, Transport.bootstrap(loops), address, outage)));
-            }
-        }
-        current = List.copyOf(opened);
-    }
-
-    private Map<String, ListenAddress> addresses() {
-        return Map.of("text", config.text(), "gRPC", config.grpc(), "HTTP", config.http());
-    }
-
-    private int port(String front) {
-        return current.stream()
-                .filter(open -> open.name().equals(front))
-                .findFirst()
-                .map(open -> open.address().getPort())
-                .orElse(ServerConfig.OFF);
-    }
-
-    /** Returns this node's addresses for clients, in the form that {@link #follow} reads. */
-    private String ports() {
-        String host = cluster.address().host();
-        return current.stream()
-                .map(front -> front.name() + "="
-                        + (front.address().getAddress().isAnyLocalAddress()
-                                ? new ServerAddress(host, front.address().getPort()).toString()
-                                : FrontAddress.text(front.address())))
-                .collect(Collectors.joining(",", "", "," + KEY + "=" + key));
+    private Fronts newFronts(Sequencer sequencer, ClusterControl control) {
+        return new Fronts(config, guard, loops, machineLoop, sequencer, shutdown, history, control);
     }
 
     // ------------------------------------------------------------------------------------------ roles
@@ -177,15 +171,16 @@ final class ClusterService implements Service, ClusterNode.Roles {
                 .ifPresentOrElse(
                         file -> history.elected(cluster.node(), file.rules().checksum()),
                         () -> history.elected(cluster.node()));
-        relays.forEach(relay -> relay.close(STEP_MILLIS));
-        relays = List.of();
-        var unused = outage.end();
-        Fronts fronts = new Fronts(config, guard, loops, machineLoop, sequencer, shutdown, history, control);
-        leading = fronts;
-        current = fronts.fronts();
+        ports.forEach(port -> port.route().switchTo(new Role.Elected()));
+        String key = Objects.requireNonNull(portList).key();
         try {
-            fronts.open();
-        } catch (ServerStartException failed) {
+            leading = newFronts(sequencer, control);
+            leading.openBehind(
+                    ports,
+                    (port, front) -> port.route()
+                            .switchTo(
+                                    new Role.Leading(front, new Target(port.address(), key, true, Optional.empty()))));
+        } catch (ServerStartException | RuntimeException failed) {
             follow("");
             throw new IOException(failed.getMessage(), failed);
         }
@@ -198,55 +193,31 @@ final class ClusterService implements Service, ClusterNode.Roles {
         }
         Fronts former = leading;
         if (former != null) {
-            former.close(STEP_MILLIS);
             leading = null;
-            try {
-                openRelays();
-            } catch (ServerStartException taken) {
-                halt.accept(taken);
-            }
-        }
-        Map<String, String> ports = parse(leader);
-        relays.forEach(relay -> relay.leadTo(target(ports, relay)));
-        if (!leader.isEmpty()) {
-            var unused = outage.end();
-        }
-    }
-
-    private static Map<String, String> parse(String ports) {
-        return Stream.of(ports.split(",", -1))
-                .filter(port -> !port.isEmpty())
-                .map(port -> port.split("=", 2))
-                .collect(Collectors.toMap(port -> port[0], port -> port[1]));
-    }
-
-    private Relay.@Nullable Target target(Map<String, String> ports, Relay relay) {
-        String port = ports.get(relay.name());
-        if (port == null) {
-            return null;
-        }
-        ServerAddress named = ServerAddress.parse(port);
-        InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
-        String leaderKey = Objects.requireNonNull(ports.get(KEY));
-        boolean isOfOtherHost = isLoopback(address)
-                && !isLoopback(new InetSocketAddress(cluster.address().host(), 0));
-        if (!isOfOtherHost && !relay.isOwn(address)) {
-            return new Relay.Target(address, leaderKey);
+            ports.forEach(port -> port.route().switchTo(new Role.WithoutLeader()));
+            // This tells the clients of a deposed leader that their sessions are no longer served here.
+            former.close(STEP_MILLIS);
         }
         ClusterNode member = Objects.requireNonNull(node);
-        return new Relay.Target(address, leaderKey, Optional.of(() -> member.tunnel(relay.name())));
-    }
-
-    private static boolean isLoopback(InetSocketAddress address) {
-        return !address.isUnresolved() && address.getAddress().isLoopbackAddress();
+        for (ClientPort port : ports) {
+            port.route()
+                    .switchTo(Objects.requireNonNull(portList).under(leader, port, () -> member.tunnel(port.name())));
+        }
     }
 
     @Override
     public Optional<InetSocketAddress> front(String name) {
-        return Stream.ofNullable(leading)
-                .flatMap(fronts -> fronts.fronts().stream())
-                .filter(front -> front.name().equals(name))
+        return ports.stream()
+                .filter(port -> port.name().equals(name))
                 .map(Front::address)
+                .findFirst();
+    }
+
+    @Override
+    public Optional<String> problem() {
+        return ports.stream()
+                .filter(port -> port.route().isBroken())
+                .map(port -> "cannot reach the " + port.name() + " port of the leader")
                 .findFirst();
     }
 
@@ -254,7 +225,7 @@ final class ClusterService implements Service, ClusterNode.Roles {
 
     @Override
     public List<Front> fronts() {
-        return current;
+        return List.copyOf(ports);
     }
 
     @Override
@@ -269,22 +240,20 @@ final class ClusterService implements Service, ClusterNode.Roles {
 
     @Override
     public void close(long stepMillis) {
-        ClusterNode member;
-        Fronts open;
         synchronized (this) {
+            // No field changes after this.
             closed = true;
-            member = node;
-            open = leading;
-            relays.forEach(relay -> relay.close(stepMillis));
         }
-        if (open != null) {
-            open.close(stepMillis);
+        ports.forEach(port -> port.close(stepMillis));
+        if (leading != null) {
+            leading.close(stepMillis);
         }
-        if (member != null) {
-            member.close();
+        if (node != null) {
+            node.close();
         }
-        outage.close()
-                .completeOnTimeout(null, stepMillis, TimeUnit.MILLISECONDS)
-                .join();
+        if (standby != null) {
+            standby.close(stepMillis);
+        }
+        httpLoop.shutdownGracefully(0, stepMillis, TimeUnit.MILLISECONDS).awaitUninterruptibly(stepMillis);
     }
 }

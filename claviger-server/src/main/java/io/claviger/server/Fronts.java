@@ -7,6 +7,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.Console;
 import io.claviger.server.admin.Labels;
 import io.claviger.server.admin.ServerStatus;
+import io.claviger.server.cluster.relay.ClientPort;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
@@ -15,9 +16,11 @@ import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.metrics.MeasuredSequencer;
 import io.claviger.server.net.BindFailure;
 import io.claviger.server.net.Front;
+import io.claviger.server.net.Inlet;
 import io.claviger.server.net.Protocol;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.NodeGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;
 import io.claviger.server.sequencer.Sequencer;
@@ -27,7 +30,9 @@ import io.claviger.server.wire.LocalSocket;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.server.wire.SocketFileException;
 import io.claviger.wire.Version;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.ServerChannel;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,6 +42,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -98,13 +104,28 @@ final class Fronts implements Service {
                 cluster,
                 sequencer::isDiskFull,
                 gate::isShareFull,
-                guard.memory());
+                guard.memory(),
+                guard.node().flatMap(NodeGuard::warning).stream().toList());
         this.natives = new NativeSessions(gate, sessions::next, new OwnerKeys()::next, machineLoop, status);
         this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }
 
     @Override
     public void open() throws ServerStartException {
+        open(new OwnSockets());
+    }
+
+    /**
+     * Starts the fronts behind the ports of a node. <b>Blocks</b> until all have started.
+     *
+     * @param started gets each port with its front, as soon as that takes connections
+     */
+    void openBehind(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
+            throws ServerStartException {
+        open(new NodePorts(ports, started));
+    }
+
+    private void open(Sockets sockets) throws ServerStartException {
         guard.access().ifPresent(file -> file.addListener(rulesChanged));
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
@@ -115,9 +136,26 @@ final class Fronts implements Service {
         if (socketFirst) {
             openSocket();
         }
-        openText();
-        openGrpc();
-        open(http, config.http(), http::open);
+        TextFront text = new TextFront(config, guard, gate, sessions, shutdown, nativesOnPorts(), machine);
+        if (config.text().isOpen()) {
+            sockets.open(
+                    text,
+                    config.text(),
+                    (listener, address) -> text.open(Transport.bootstrap(loops, listener), address));
+            open.add(text);
+        }
+        if (config.grpc().isOpen()) {
+            GrpcFront grpc = new GrpcFront(config, guard, machine, ldlm, nativesOnPorts());
+            sockets.open(
+                    grpc,
+                    config.grpc(),
+                    (listener, address) -> grpc.open(Transport.grpc(loops, listener, address, grpc.gate())));
+            open.add(grpc);
+        }
+        if (config.http().isOpen()) {
+            sockets.open(http, config.http());
+            open.add(http);
+        }
         if (!socketFirst) {
             openSocket();
         }
@@ -167,16 +205,6 @@ final class Fronts implements Service {
         }
     }
 
-    private void openText() throws ServerStartException {
-        TextFront front = new TextFront(config, guard, gate, sessions, shutdown, nativesOnPorts(), machine);
-        open(front, config.text(), address -> front.open(Transport.bootstrap(loops), address));
-    }
-
-    private void openGrpc() throws ServerStartException {
-        GrpcFront front = new GrpcFront(config, guard, machine, ldlm, nativesOnPorts());
-        open(front, config.grpc(), address -> front.open(Transport.grpc(loops, address, front.gate())));
-    }
-
     private @Nullable NativeSessions nativesOnPorts() {
         return config.nativeProtocol() ? natives : null;
     }
@@ -186,10 +214,53 @@ final class Fronts implements Service {
         void on(InetSocketAddress address) throws IOException;
     }
 
-    private void open(Front front, ListenAddress where, Listening listening) throws ServerStartException {
-        if (where.isOpen()) {
-            listen(front.name(), where, listening);
-            open.add(front);
+    /** Starts a front of Netty with a listener. */
+    private interface Starting {
+        void with(ServerChannel listener, InetSocketAddress address) throws IOException;
+    }
+
+    /** The source of the fronts' connections. */
+    private interface Sockets {
+        void open(Front front, ListenAddress where, Starting starting) throws ServerStartException;
+
+        void open(HttpFront front, ListenAddress where) throws ServerStartException;
+    }
+
+    private static final class OwnSockets implements Sockets {
+        @Override
+        public void open(Front front, ListenAddress where, Starting starting) throws ServerStartException {
+            listen(front.name(), where, address -> starting.with(Transport.newListener(), address));
+        }
+
+        @Override
+        public void open(HttpFront front, ListenAddress where) throws ServerStartException {
+            listen(front.name(), where, front::open);
+        }
+    }
+
+    private record NodePorts(List<ClientPort> ports, BiConsumer<ClientPort, Consumer<Channel>> started)
+            implements Sockets {
+        @Override
+        public void open(Front front, ListenAddress where, Starting starting) throws ServerStartException {
+            Inlet inlet = new Inlet();
+            try {
+                starting.with(inlet, of(front).address());
+            } catch (IOException failed) {
+                throw startFailure("cannot start the " + front.name() + " listener: ", failed);
+            }
+            started.accept(of(front), inlet::accept);
+        }
+
+        @Override
+        public void open(HttpFront front, ListenAddress where) {
+            started.accept(of(front), front.openBehind(of(front)));
+        }
+
+        private ClientPort of(Front front) {
+            return ports.stream()
+                    .filter(port -> port.name().equals(front.name()))
+                    .findFirst()
+                    .orElseThrow();
         }
     }
 

@@ -44,7 +44,7 @@ class ServerArchitectureTest {
 
     /** The classes that start a server. They share the root package with the settings, and may use every package. */
     private static final DescribedPredicate<JavaClass> START =
-            belongToAnyOf(ClavigerServer.class, Fronts.class, OutageFronts.class, ClusterService.class, Service.class);
+            belongToAnyOf(ClavigerServer.class, Fronts.class, ClusterService.class, Service.class);
 
     private static final JavaClasses SERVER = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())

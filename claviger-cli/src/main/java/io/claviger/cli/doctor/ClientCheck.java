@@ -83,6 +83,7 @@ final class ClientCheck {
     /** Finds the members of a cluster that the URL does not name, and those that answer but confirm no changes. */
     private void checkNodes(RemoteConfig config) {
         try (RemoteAdmin admin = config.connectAdmin()) {
+            admin.warnings().forEach(findings::fault);
             admin.nodes().stream()
                     .filter(node -> !HEALTHY.contains(node.state()))
                     .forEach(node ->

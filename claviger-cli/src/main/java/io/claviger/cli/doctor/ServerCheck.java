@@ -6,11 +6,13 @@ import io.claviger.internal.SystemError;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.cluster.port.NodeAddress;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.NodeAuthority;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -68,7 +70,7 @@ final class ServerCheck {
     private boolean readsAllFiles() {
         try {
             if (config.cluster().isPresent()) {
-                NodeAuthority.check(config.security(), nodeAuthority());
+                NodeAuthority.check(config.security(), nodeAuthority()).ifPresent(findings::fault);
             }
             Guard.open(config.security(), config.maxConnections()).close();
             return true;
@@ -184,6 +186,16 @@ final class ServerCheck {
     }
 
     private void checkPeers(ClusterConfig cluster) {
+        try {
+            InetAddress own = NodeAddress.of(cluster).bound().getAddress();
+            if (!own.isAnyLocalAddress() && !NodeAddress.isOfThisMachine(own)) {
+                findings.fault(
+                        "The node cannot listen for other nodes on " + own.getHostAddress()
+                                + ", which is not an address of this host. Behind NAT or in a container, set node-listen: 0.0.0.0");
+            }
+        } catch (IOException unusable) {
+            findings.fault("The node cannot start: " + unusable.getMessage());
+        }
         cluster.members().forEach((name, address) -> {
             if (name.equals(cluster.node())) {
                 return;

@@ -1,5 +1,6 @@
 package io.claviger.cli.serve;
 
+import io.claviger.ServerAddress;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Heading;
@@ -23,6 +24,13 @@ final class ClusterOptions {
     @Option(name = "--cluster", label = "NODES", description = "all nodes: a=lock1,b=lock2,c=lock3")
     private Optional<String> members = Optional.empty();
 
+    @Option(
+            name = "--node-listen",
+            label = "ADDRESS",
+            converter = Converters.Word.class,
+            description = "listen for nodes on this HOST[:PORT], as behind NAT")
+    private Optional<String> listen = Optional.empty();
+
     @Option(name = "--node-ca", label = "FILE", description = "the CA of the nodes' certificates (PEM)")
     private Optional<Path> authority = Optional.empty();
 
@@ -40,6 +48,9 @@ final class ClusterOptions {
      */
     Optional<ClusterConfig> cluster(SecurityOptions security) {
         if (node.isEmpty() && members.isEmpty()) {
+            if (listen.isPresent()) {
+                throw new BadOptionException("--node-listen", "needs --node and --cluster as well");
+            }
             return Optional.empty();
         }
         if (node.isEmpty()) {
@@ -55,10 +66,28 @@ final class ClusterOptions {
         } catch (IllegalArgumentException e) {
             throw new BadOptionException("--cluster", "is invalid: " + e.getMessage());
         }
+        if (listen.isPresent()) {
+            config = config.withListen(
+                    listenAddress(listen.get(), config.address().port()));
+        }
         try {
             return Optional.of(config.withElectionTimeout(electionTimeout));
         } catch (IllegalArgumentException e) {
             throw new BadOptionException("--election-timeout", "is invalid: " + e.getMessage());
+        }
+    }
+
+    /** As with {@code --listen}, an IPv6 address without a port needs no brackets. */
+    private static ServerAddress listenAddress(String text, int port) {
+        if (text.matches(":?[0-9]*") || text.contains("/")) {
+            throw new BadOptionException(
+                    "--node-listen", "must be a host with an optional port, such as 0.0.0.0 or 0.0.0.0:" + port);
+        }
+        boolean lacksBrackets = !text.contains("[") && text.indexOf(':') != text.lastIndexOf(':');
+        try {
+            return ServerAddress.parse(lacksBrackets ? "[" + text + "]" : text, port);
+        } catch (IllegalArgumentException e) {
+            throw new BadOptionException("--node-listen", "is invalid: " + e.getMessage());
         }
     }
 }

@@ -19,10 +19,12 @@ import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.Response;
 import io.claviger.wire.Shortage;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
@@ -456,6 +458,17 @@ public final class Console {
                 .query(State::of)
                 .thenCombineAsync(shortages(), (state, full) -> prometheus().update(state, full), threads)
                 .thenCombineAsync(jobs, (page, found) -> page.text(found, contentType), threads);
+    }
+
+    /** Returns the metrics of this node alone. Needs no leader. */
+    public String nodeMetrics(Caller caller, Map<String, Instant> certificateExpiry) {
+        require(caller, Need.SEE_SERVER, "read the metrics");
+        return server.cluster().nodeMetrics(certificateExpiry);
+    }
+
+    /** Returns why this node is not ready; empty if it is. Needs no leader. */
+    public Optional<String> nodeUnready() {
+        return server.cluster().unready();
     }
 
     private synchronized PrometheusPage prometheus() {

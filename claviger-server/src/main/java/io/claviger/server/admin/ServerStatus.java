@@ -21,6 +21,7 @@ import java.util.stream.Stream;
  * @param diskFull returns whether the disk is full
  * @param shareFull returns whether an identity was refused at its share lately
  * @param memory the division of the heap
+ * @param warnings the weaknesses of the settings, each with its remedy
  */
 public record ServerStatus(
         String version,
@@ -31,7 +32,8 @@ public record ServerStatus(
         ClusterControl cluster,
         BooleanSupplier diskFull,
         BooleanSupplier shareFull,
-        MemoryPlan memory) {
+        MemoryPlan memory,
+        List<String> warnings) {
     /** Describes a server without a disk. */
     public ServerStatus(
             String version,
@@ -49,7 +51,8 @@ public record ServerStatus(
                 cluster,
                 () -> false,
                 () -> false,
-                MemoryPlan.OF_PROCESS);
+                MemoryPlan.OF_PROCESS,
+                List.of());
     }
 
     /** Returns the resources that are full. Must be called on the engine's thread. */

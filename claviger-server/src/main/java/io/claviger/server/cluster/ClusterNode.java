@@ -35,6 +35,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -90,7 +91,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
          */
         void follow(String leader);
 
-        /** Returns the address of a front while this server leads. Any thread may call this, and it must not block. */
+        /** Returns the address of a port for clients. Any thread may call this, and it must not block. */
         Optional<InetSocketAddress> front(String name);
 
         /** Returns why this follower cannot pass its clients on, as words that follow its name. Must not block. */
@@ -103,6 +104,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
      * Starts a node. <b>Blocks</b> until its data is read, but not until the cluster has a leader.
      *
      * @param path the data directory
+     * @param portOfPeer creates the port for other nodes from this node's id
      * @param ports returns this server's addresses for clients, such as {@code text=10.0.0.1:7654}
      * @param keptLease the lease that some grants get after a change of the leader, see
      *     {@link Recovery#lead}
@@ -114,6 +116,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     public ClusterNode(
             ClusterConfig config,
             Path path,
+            Function<String, NodePort> portOfPeer,
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
@@ -121,7 +124,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             Roles roles,
             Consumer<Throwable> halt)
             throws IOException {
-        this(config, path, CallerLog::open, ports, keptLease, machineLoop, history, roles, halt);
+        this(config, path, CallerLog::open, portOfPeer, ports, keptLease, machineLoop, history, roles, halt);
     }
 
     /** Starts a node whose journal is on a disk of the caller's choice. */
@@ -129,6 +132,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             ClusterConfig config,
             Path path,
             RaftLog.Journals journals,
+            Function<String, NodePort> portOfPeer,
             Supplier<String> ports,
             Duration keptLease,
             EventExecutor machineLoop,
@@ -149,7 +153,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         turns.execute(complete::join);
         Runnable undo = () -> {};
         try {
-            NodePort port = NodePort.of(config, directory.peer());
+            NodePort port = portOfPeer.apply(directory.peer());
             undo = port::close;
             this.entries =
                     new RaftLog(directory.log(), journals, SnapshotStep.Listener.NONE, port, state, new Changes());

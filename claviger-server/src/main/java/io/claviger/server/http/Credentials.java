@@ -3,12 +3,9 @@ package io.claviger.server.http;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
-import javax.net.ssl.SSLSession;
-import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.server.ConnectionMetaData;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the password or the certificate with which a request proves its identity. */
+/** Reads the password with which a request proves its identity. */
 final class Credentials {
     private static final String BASIC = "Basic ";
     private static final String BEARER = "Bearer ";
@@ -37,12 +34,6 @@ final class Credentials {
         } catch (IllegalArgumentException notBase64) {
             return null;
         }
-    }
-
-    /** Returns the TLS session; null without TLS. A follower relays the encrypted bytes, so it is the client's own. */
-    static @Nullable SSLSession tlsSession(ConnectionMetaData connection) {
-        EndPoint.SslSessionData tls = connection.getConnection().getEndPoint().getSslSessionData();
-        return tls == null ? null : tls.sslSession();
     }
 
     private static boolean hasScheme(String header, String scheme) {

@@ -3,11 +3,17 @@ package io.claviger.server.http;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.admin.Console;
+import io.claviger.server.cluster.relay.ClientPort;
+import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.http.admin.AdminApi;
 import io.claviger.server.http.ldlm.RestApi;
 import io.claviger.server.http.ldlm.RestSessions;
 import io.claviger.server.http.locks.RequestsApi;
+import io.claviger.server.http.node.ClientCertificates;
+import io.claviger.server.http.node.Forwarding;
+import io.claviger.server.http.node.NodeConnector;
+import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Api;
 import io.claviger.server.http.route.Bodies;
 import io.claviger.server.http.route.Call;
@@ -18,12 +24,14 @@ import io.claviger.server.net.Front;
 import io.claviger.server.requests.LockRequests;
 import io.claviger.server.requests.RecordRequests;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.NodeGuard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.json.JsonMapper;
+import io.netty.channel.Channel;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -31,13 +39,16 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.ServerSocketChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
@@ -61,8 +72,11 @@ public final class HttpFront implements Front {
     private final CompletableFuture<Web> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
 
+    /** The way to the leader, if this is the standby front of a node. */
+    private volatile @Nullable LeaderRoute leader;
+
     /** The Javalin application, with the parts of its Jetty server that this class uses. */
-    private record Web(Javalin app, ServerConnector connector, GracefulHandler requests) {}
+    private record Web(Javalin app, ServerConnector connector, GracefulHandler requests, Routes routes) {}
 
     /**
      * Creates a front that does not listen yet.
@@ -119,6 +133,35 @@ public final class HttpFront implements Front {
     void open(ServerSocketChannel listener) throws IOException {
         InetSocketAddress bound = (InetSocketAddress) listener.getLocalAddress();
         web.join().connector().open(listener);
+        start(bound);
+    }
+
+    /** Starts behind the port of a node, and returns the taker of its connections. <b>Blocks</b> until Jetty runs. */
+    public Consumer<Channel> openBehind(ClientPort port) {
+        NodeGuard node = guard.node().orElseThrow();
+        Server server = web.join().connector().getServer();
+        if (ldlm.outage().isPresent()) {
+            leader = port.route();
+            server.insertHandler(new Forwarding(port.route(), node, this::isOwn, HttpConnections::placeOf));
+        }
+        server.insertHandler(
+                new ClientCertificates(node, guard.relayed().orElseThrow().key()));
+        start(port.address());
+        return ((NodeConnector) web.join().connector())::serve;
+    }
+
+    /** Returns whether a follower answers a call itself: with one of its own pages, or with its connection limit. */
+    private boolean isOwn(Request request) {
+        String path = Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
+        boolean isOverLimit = HttpConnections.placeOf(request.getConnectionMetaData()) == null;
+        return isOwnPage(path) || (isOverLimit && web.join().routes().find(path).access() != Access.PROBE);
+    }
+
+    private boolean isOwnPage(String path) {
+        return console.isPresent() && AdminApi.OWN_PAGES.contains(path);
+    }
+
+    private void start(InetSocketAddress bound) {
         web.join().app().start();
         sessions.start();
         address = bound;
@@ -138,7 +181,7 @@ public final class HttpFront implements Front {
         server.insertHandler(new UnreadBodies());
         ServerConnector connector = connector(server);
         server.addConnector(connector);
-        return new Web(app, connector, requests);
+        return new Web(app, connector, requests, routes);
     }
 
     private void configure(JavalinConfig javalin, Routes routes, RequestThreads threads) {
@@ -164,13 +207,17 @@ public final class HttpFront implements Front {
         List<Api> apis = new ArrayList<>();
         apis.add(new RestApi(config, sessions, bodies, new ApiDescription(console.isPresent())));
         console.ifPresent(data -> {
-            apis.add(new AdminApi(data, guard.backlog(), guard.access().isPresent()));
+            apis.add(new AdminApi(data, guard));
             apis.add(new RequestsApi(requests, new RecordRequests(gate, loop), bodies));
         });
         return new Routes(apis);
     }
 
     private void refuseWithoutLeader(Context context) {
+        LeaderRoute route = leader;
+        if (route == null || (route.hasLeader() && isOwnPage(context.path()))) {
+            return;
+        }
         ldlm.outage()
                 .flatMap(reason -> Call.of(context).api().withoutLeader(context, reason))
                 .ifPresent(answer -> answer.refuse(context));
@@ -198,7 +245,7 @@ public final class HttpFront implements Front {
         http.setHeaderCacheSize(0);
         HttpConnections connections = new HttpConnections(http, guard.places(), guard.backlog(), HttpLimits.ARRIVAL);
         ServerConnector connector = guard.relayed()
-                .<ServerConnector>map(clients -> new RelayedConnector(server, connections, clients))
+                .<ServerConnector>map(clients -> new NodeConnector(server, connections, clients))
                 .orElseGet(() -> new ServerConnector(server, connections));
         connector.setIdleTimeout(HttpLimits.IDLE.toMillis());
         guard.jdkEngines().ifPresent(engines -> {

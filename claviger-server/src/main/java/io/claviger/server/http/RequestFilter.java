@@ -1,6 +1,7 @@
 package io.claviger.server.http;
 
 import io.claviger.server.access.Caller;
+import io.claviger.server.http.node.ClientCertificates;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Call;
 import io.claviger.server.http.route.Refusal;
@@ -105,7 +106,7 @@ final class RequestFilter {
     private void identify(Context context, PasswordCheck check) {
         String header = context.header("Authorization");
         if (header == null) {
-            check.byCertificate(Credentials.tlsSession(connection(context)))
+            check.byCertificate(ClientCertificates.of(connection(context)))
                     .ifPresentOrElse(caller -> accept(context, caller), () -> refuseUnauthorized(context));
             return;
         }

@@ -5,6 +5,7 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -72,6 +73,16 @@ public final class Transport {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
+    /** Creates an event loop for a {@link JdkListener}. */
+    public static EventLoopGroup newJdkLoop(String name) {
+        return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name), NioIoHandler.newFactory());
+    }
+
+    /** Creates a listener for the loops of {@link #newLoops}. */
+    public static ServerChannel newListener() {
+        return Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+    }
+
     /** Returns a bootstrap for connections to other servers. */
     public static Bootstrap connector(EventLoopGroup loops) {
         return new Bootstrap()
@@ -82,6 +93,11 @@ public final class Transport {
 
     /** Returns a bootstrap with all socket options set. */
     public static ServerBootstrap bootstrap(EventLoopGroup loops) {
+        return bootstrap(loops, newListener());
+    }
+
+    /** Returns a bootstrap for one listener, with all socket options set. */
+    public static ServerBootstrap bootstrap(EventLoopGroup loops, ServerChannel listener) {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops)
                 .option(ChannelOption.SO_REUSEADDR, true)
@@ -92,14 +108,16 @@ public final class Transport {
                 .childOption(ChannelOption.SO_SNDBUF, SOCKET_BYTES)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, FAIR_READS)
                 .childOption(ChannelOption.TCP_NODELAY, true);
-        keepAliveTimes().forEach(bootstrap::childOption);
-        return bootstrap.channel(Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class);
+        keepAliveTimes(Epoll.isAvailable() && !(listener instanceof JdkListener))
+                .forEach(bootstrap::childOption);
+        ChannelFactory<ServerChannel> once = () -> listener;
+        return bootstrap.channelFactory(once);
     }
 
     /** Makes the kernel end a connection soon if the client's machine dies. */
     public static void keepAlive(Channel channel) {
         channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-        keepAliveTimes().forEach(channel.config()::setOption);
+        keepAliveTimes(Epoll.isAvailable()).forEach(channel.config()::setOption);
     }
 
     /**
@@ -107,13 +125,12 @@ public final class Transport {
      *
      * @param gate the handler that sees each connection first
      */
-    public static NettyServerBuilder grpc(EventLoopGroup loops, InetSocketAddress address, ChannelHandler gate) {
+    public static NettyServerBuilder grpc(
+            EventLoopGroup loops, ServerChannel listener, InetSocketAddress address, ChannelHandler gate) {
         NettyServerBuilder builder = NettyServerBuilder.forAddress(address)
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .channelFactory(() -> {
-                    ServerChannel listener =
-                            Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
                     listener.pipeline().addLast(gate);
                     return listener;
                 })
@@ -128,8 +145,8 @@ public final class Transport {
         return builder;
     }
 
-    private static Map<ChannelOption<Integer>, Integer> keepAliveTimes() {
-        return Epoll.isAvailable()
+    private static Map<ChannelOption<Integer>, Integer> keepAliveTimes(boolean isEpoll) {
+        return isEpoll
                 ? Map.of(
                         EpollChannelOption.TCP_KEEPIDLE, KEEP_IDLE_SECONDS,
                         EpollChannelOption.TCP_KEEPINTVL, KEEP_INTERVAL_SECONDS,

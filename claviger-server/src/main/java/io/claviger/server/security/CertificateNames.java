@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -8,8 +9,6 @@ import java.util.List;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 
 /** Reads the names of a client from its verified certificate. */
 final class CertificateNames {
@@ -21,10 +20,10 @@ final class CertificateNames {
     private CertificateNames() {}
 
     /** Returns the URIs and DNS names in their order, or the common names if there are none; empty without a certificate. */
-    static List<String> of(SSLSession session) {
+    static List<String> of(List<? extends Certificate> chain) {
         try {
-            return session.getPeerCertificates()[0] instanceof X509Certificate own ? of(own) : List.of();
-        } catch (SSLPeerUnverifiedException | CertificateParsingException | InvalidNameException unusable) {
+            return !chain.isEmpty() && chain.get(0) instanceof X509Certificate own ? of(own) : List.of();
+        } catch (CertificateParsingException | InvalidNameException unusable) {
             return List.of();
         }
     }

@@ -10,7 +10,10 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +53,8 @@ public final class Guard implements AutoCloseable {
     private final Backlog backlog;
     private final MemoryPlan memory;
     private final Handshakes handshakes = new Handshakes();
-    private final @Nullable ScheduledExecutorService looking;
+    private final ScheduledExecutorService looking;
+    private volatile @Nullable NodeGuard node;
     private volatile @Nullable RelayedClients relayed;
 
     private Guard(
@@ -70,7 +74,7 @@ public final class Guard implements AutoCloseable {
                 memory.connections(),
                 tls == null ? 0 : TLS_BYTES);
         this.backlog = new Backlog(memory.backlog(), access == null ? client -> "" : places::identityAt);
-        this.looking = tls == null && access == null ? null : startLooking(tls, access);
+        this.looking = startLooking(tls, access);
         if (access != null) {
             access.addListener(rules -> places.closeRemovedCallers());
         }
@@ -156,11 +160,36 @@ public final class Guard implements AutoCloseable {
         relayed().ifPresent(clients -> channel.pipeline().addFirst(clients.reader()));
     }
 
-    /** Lets other nodes relay clients to the fronts that open from now on. Called once, by a node of a cluster. */
-    public RelayedClients acceptRelays() {
-        RelayedClients clients = new RelayedClients(places);
-        relayed = clients;
-        return clients;
+    /**
+     * Makes this the guard of a node, which also follows the nodes' certificates, and accepts relayed clients. Called once.
+     *
+     * @throws BadSecurityFileException if the files cannot be used, or let the clients of an access file act as nodes
+     */
+    public NodeGuard joinCluster(Security security, @Nullable NodeTls nodeTls) throws BadSecurityFileException {
+        NodeGuard joined = new NodeGuard(security, nodeTls, tls, handshakes);
+        joined.tls().ifPresent(ofNodes -> repeat(looking, ofNodes::look, LOOK_EVERY));
+        node = joined;
+        relayed = new RelayedClients(places);
+        return joined;
+    }
+
+    /** Returns the protection among nodes; empty without a cluster. */
+    public Optional<NodeGuard> node() {
+        return Optional.ofNullable(node);
+    }
+
+    /** Returns when the certificates in use expire: {@code server}, {@code client_ca} and {@code node_ca}, each the first of its file. */
+    public Map<String, Instant> certificateExpiry() {
+        Map<String, Instant> expiry = new TreeMap<>();
+        if (tls != null) {
+            expiry.put("server", tls.files.current().validUntil());
+            tls.files.current().clientCaValidUntil().ifPresent(end -> expiry.put("client_ca", end));
+        }
+        node().flatMap(NodeGuard::tls).map(ofNodes -> ofNodes.files.current()).ifPresent(used -> {
+            expiry.merge("server", used.validUntil(), (one, other) -> one.isBefore(other) ? one : other);
+            expiry.put("node_ca", used.authorityValidUntil());
+        });
+        return expiry;
     }
 
     /** Returns the clients that other nodes relay; empty without a cluster. */
@@ -198,9 +227,7 @@ public final class Guard implements AutoCloseable {
     /** Stops the checks of the files. Closing twice is harmless. */
     @Override
     public void close() {
-        if (looking != null) {
-            looking.shutdown();
-        }
+        looking.shutdown();
         handshakes.close();
     }
 

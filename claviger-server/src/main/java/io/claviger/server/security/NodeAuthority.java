@@ -5,48 +5,55 @@ import io.claviger.tls.Pem;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.stream.Stream;
 
-/** Keeps the clients of a cluster with an access file away from the port for nodes, on which no roles apply (S14). */
+/** Keeps clients away from the port for nodes, on which no password and no roles apply (S14). */
 public final class NodeAuthority {
-    private static final Logger log = LoggerFactory.getLogger(NodeAuthority.class);
-
     private NodeAuthority() {}
 
     /**
-     * Checks that no certificate of a client is valid for a node. Logs a warning if nodes need no certificates.
+     * Checks that no certificate of a client is valid for a node.
      *
      * @param nodeCa the authority of the nodes' certificates; empty if they have none
-     * @throws BadSecurityFileException if that authority also stands behind clients, or a file cannot be read
+     * @return a warning, if the checks of clients can be bypassed by acting as a node
+     * @throws BadSecurityFileException if that authority also stands behind the clients of an access file,
+     *     or a file cannot be read
      */
-    public static void check(Security security, Optional<Path> nodeCa) throws BadSecurityFileException {
-        if (security.accessFile().isEmpty()) {
-            return;
-        }
+    public static Optional<String> check(Security security, Optional<Path> nodeCa) throws BadSecurityFileException {
+        boolean hasRoles = security.accessFile().isPresent();
         if (nodeCa.isEmpty()) {
-            log.warn("The access file does not protect the port for nodes: each process on this machine can read and"
-                    + " change the cluster there. Add --node-ca, --tls-cert and --tls-key");
-            return;
+            String protection = hasRoles ? "access file" : security.hasPassword() ? "password" : "client CA";
+            return security.authenticates()
+                    ? Optional.of("The " + protection
+                            + " does not protect the port for nodes: each local user on the nodes' machine can"
+                            + " act as a node, and read and change everything. Add --node-ca, --tls-cert and --tls-key")
+                    : Optional.empty();
         }
         TlsFiles files = security.tls();
         Path clientCa = files == null ? null : files.clientCa();
-        if (clientCa == null) {
-            return;
+        if (clientCa == null || !(hasRoles || security.hasPassword()) || !overlap(nodeCa.get(), clientCa)) {
+            return Optional.empty();
         }
-        X509Certificate[] ofNodes = Pem.read("node CA", nodeCa.get()).certificates();
-        for (X509Certificate ofClients : Pem.read(TlsFiles.CLIENT_CA, clientCa).certificates()) {
-            for (X509Certificate authority : ofNodes) {
-                if (standsBehind(authority, ofClients)) {
-                    throw new BadSecurityFileException(
-                            TlsFiles.CLIENT_CA,
-                            clientCa,
-                            "its certificates are also valid for nodes (" + nodeCa.get() + "), so a client could bypass"
-                                    + " the access file. Sign the certificates of clients with another CA");
-                }
-            }
+        String remedy = "Sign the certificates of clients with another CA";
+        if (hasRoles) {
+            throw new BadSecurityFileException(
+                    TlsFiles.CLIENT_CA,
+                    clientCa,
+                    "its certificates are also valid for nodes (" + nodeCa.get()
+                            + "), so a client could bypass the access file. " + remedy);
         }
+        return Optional.of(
+                "The password does not protect the port for nodes: each client with a certificate can act as a node,"
+                        + " because --node-ca accepts it. " + remedy);
+    }
+
+    private static boolean overlap(Path nodeCa, Path clientCa) throws BadSecurityFileException {
+        List<X509Certificate> ofNodes =
+                List.of(Pem.read(TlsFiles.NODE_CA, nodeCa).certificates());
+        return Stream.of(Pem.read(TlsFiles.CLIENT_CA, clientCa).certificates())
+                .anyMatch(ofClients -> ofNodes.stream().anyMatch(authority -> standsBehind(authority, ofClients)));
     }
 
     private static boolean standsBehind(X509Certificate authority, X509Certificate certificate) {

@@ -6,11 +6,13 @@ import io.claviger.server.access.Caller;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
+import java.security.cert.Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -90,10 +92,21 @@ public final class PasswordCheck {
      * @param session null without TLS
      */
     public Optional<Caller> byCertificate(@Nullable SSLSession session) {
-        if (access == null || session == null || !access.rules().namesCertificates()) {
+        try {
+            return access == null || session == null
+                    ? Optional.empty()
+                    : byCertificate(List.of(session.getPeerCertificates()));
+        } catch (SSLPeerUnverifiedException none) {
             return Optional.empty();
         }
-        List<String> names = CertificateNames.of(session);
+    }
+
+    /** Does the same for the verified certificates of a client, its own first. */
+    public Optional<Caller> byCertificate(List<? extends Certificate> chain) {
+        if (access == null || chain.isEmpty() || !access.rules().namesCertificates()) {
+            return Optional.empty();
+        }
+        List<String> names = CertificateNames.of(chain);
         return Caller.of(
                 access,
                 rules -> names.stream()

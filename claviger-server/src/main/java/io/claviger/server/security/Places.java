@@ -263,6 +263,7 @@ public final class Places {
 
         private boolean left;
         private boolean waits;
+        private boolean isUnchecked;
         private int bytes;
         private volatile @Nullable Future<?> limit;
         private volatile @Nullable Caller caller;
@@ -276,13 +277,22 @@ public final class Places {
         /** Returns whether the client has sent the right password, or needs none. */
         public boolean isPasswordAccepted() {
             synchronized (Places.this) {
-                return !strangers.contains(this);
+                return !isUnchecked && !strangers.contains(this);
             }
+        }
+
+        /** Lifts the limits for clients without a password, because the leader applies them. The client has proved nothing. */
+        public void passedOn() {
+            synchronized (Places.this) {
+                isUnchecked |= strangers.remove(this);
+            }
+            cancelLimit();
         }
 
         /** Records that the client has sent the right password. */
         public void passwordAccepted() {
             synchronized (Places.this) {
+                isUnchecked = false;
                 strangers.remove(this);
             }
             cancelLimit();

@@ -85,6 +85,16 @@ public final class RelayedClients {
         }
     }
 
+    /** Returns the header of a follower that has checked the client's certificate, and sends it inside of TLS. */
+    public static byte[] vouchingHeader(String key, InetAddress client) {
+        return header(key + " vouches", client);
+    }
+
+    /** Returns whether this is a {@link #vouchingHeader} for this node. It proves little, since it is not encrypted. */
+    public boolean isVouching(byte[] header) {
+        return MessageDigest.isEqual(header, vouchingHeader(key, address(header)));
+    }
+
     /**
      * Counts a connection for the client that its header names. Closes it if that client has too many.
      *
@@ -94,7 +104,7 @@ public final class RelayedClients {
         InetAddress client = address(header);
         // The loopback address of another host means that host.
         boolean isOfRelay = client.isLoopbackAddress() && !relay.getAddress().isLoopbackAddress();
-        if (isOfRelay || !MessageDigest.isEqual(header, header(key, client))) {
+        if (isOfRelay || !(MessageDigest.isEqual(header, header(key, client)) || isVouching(header))) {
             return () -> {};
         }
         CLIENTS.put(relay, client);

@@ -7,17 +7,24 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,15 +34,26 @@ import org.slf4j.LoggerFactory;
  * @param text the context for the text, native and HTTP fronts
  * @param grpc the context for the gRPC front
  * @param certificate the server's certificate
+ * @param validUntil when the first certificate of its chain expires
+ * @param clients checks the certificates of clients; null if they need none
+ * @param clientCaValidUntil when the first certificate of the client CA file expires; empty without that file
  */
-record TlsContexts(SslContext text, SslContext grpc, X509Certificate certificate) {
+record TlsContexts(
+        SslContext text,
+        SslContext grpc,
+        X509Certificate certificate,
+        Instant validUntil,
+        @Nullable TrustManagerFactory clients,
+        Optional<Instant> clientCaValidUntil) {
     private static final Logger log = LoggerFactory.getLogger(TlsContexts.class);
 
     /** The allowed versions. Older versions are insecure (RFC 8996). */
-    private static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+    static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
-    Instant validUntil() {
-        return end(certificate);
+    void checkClient(X509Certificate[] chain) throws CertificateException {
+        X509TrustManager trust =
+                (X509TrustManager) Objects.requireNonNull(clients).getTrustManagers()[0];
+        trust.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
     }
 
     static TlsContexts of(TlsFiles files, TlsFiles.Content content) throws BadSecurityFileException {
@@ -44,33 +62,38 @@ record TlsContexts(SslContext text, SslContext grpc, X509Certificate certificate
         PrivateKey key = new Pem(TlsFiles.KEY, files.key(), content.key()).privateKey(chain[0]);
         SslContextBuilder text = SslContextBuilder.forServer(key, chain).sslProvider(SslProvider.JDK);
         SslContextBuilder grpc = GrpcSslContexts.configure(SslContextBuilder.forServer(key, chain), SslProvider.JDK);
-        Path clientCa = files.clientCa();
-        String authorities = content.clientCa();
-        if (clientCa != null && authorities != null) {
-            X509Certificate[] trusted = new Pem(TlsFiles.CLIENT_CA, clientCa, authorities).certificates();
-            text.trustManager(trusted).clientAuth(ClientAuth.REQUIRE);
-            grpc.trustManager(trusted).clientAuth(ClientAuth.REQUIRE);
-        } else if (files.systemAuthorities()) {
-            TrustManagerFactory system = systemAuthorities();
-            text.trustManager(system).clientAuth(ClientAuth.REQUIRE);
-            grpc.trustManager(system).clientAuth(ClientAuth.REQUIRE);
+        X509Certificate[] authorities = files.authorities(content);
+        TrustManagerFactory clients = files.asksClients() ? trusting(authorities, files.clientCa() == null) : null;
+        if (clients != null) {
+            text.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
+            grpc.trustManager(clients).clientAuth(ClientAuth.REQUIRE);
         }
         warnOfDates(files.certificate(), chain[0]);
         try {
             return new TlsContexts(
-                    text.protocols(PROTOCOLS).build(), grpc.protocols(PROTOCOLS).build(), chain[0]);
+                    text.protocols(PROTOCOLS).build(),
+                    grpc.protocols(PROTOCOLS).build(),
+                    chain[0],
+                    end(chain),
+                    clients,
+                    authorities.length == 0 ? Optional.empty() : Optional.of(end(authorities)));
         } catch (SSLException | IllegalArgumentException unusable) {
             throw new BadSecurityFileException(
                     TlsFiles.CERTIFICATE, files.certificate(), "cannot be used: " + unusable.getMessage());
         }
     }
 
-    private static TrustManagerFactory systemAuthorities() {
+    private static TrustManagerFactory trusting(X509Certificate[] authorities, boolean ofSystem) {
         try {
-            TrustManagerFactory system = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            system.init((KeyStore) null);
-            return system;
-        } catch (GeneralSecurityException missing) {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            for (X509Certificate authority : authorities) {
+                store.setCertificateEntry(String.valueOf(store.size()), authority);
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(ofSystem ? null : store);
+            return trust;
+        } catch (GeneralSecurityException | IOException missing) {
             throw new IllegalStateException("every Java runtime has CAs that it trusts", missing);
         }
     }
@@ -89,9 +112,12 @@ record TlsContexts(SslContext text, SslContext grpc, X509Certificate certificate
         }
     }
 
-    /** Returns when the certificate expires. */
+    /** Returns when the first of these certificates expires. */
     @SuppressWarnings("JavaUtilDate") // X509Certificate returns a java.util.Date.
-    private static Instant end(X509Certificate certificate) {
-        return certificate.getNotAfter().toInstant();
+    static Instant end(X509Certificate... certificates) {
+        return Stream.of(certificates)
+                .map(each -> each.getNotAfter().toInstant())
+                .min(Instant::compareTo)
+                .orElseThrow();
     }
 }

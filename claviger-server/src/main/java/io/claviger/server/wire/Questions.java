@@ -65,7 +65,7 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
                 return history(read);
             }
             return new Response.Status(
-                    question.sequence(), state(machine), Version.commit().orElse(""));
+                    question.sequence(), state(machine), Version.commit().orElse(""), server.warnings());
         };
     }
 

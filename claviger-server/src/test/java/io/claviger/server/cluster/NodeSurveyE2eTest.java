@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.admin.ClusterControl;
+import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
 import io.claviger.server.history.History;
 import io.claviger.server.log.FaultyDisk;
 import io.claviger.server.sequencer.Sequencer;
@@ -52,6 +54,7 @@ class NodeSurveyE2eTest {
                     config,
                     folder.resolve(name),
                     disk::open,
+                    peer -> new NodePort(new Member(peer, config.address()), null, config.electionTimeout()),
                     () -> "",
                     Duration.ofSeconds(5),
                     loop,

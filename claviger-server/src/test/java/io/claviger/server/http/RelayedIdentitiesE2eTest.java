@@ -44,7 +44,9 @@ class RelayedIdentitiesE2eTest {
     @Test
     void S14_aFollowerKeepsTheIdentityOfAPasswordAndOfACertificate(@TempDir Path folder) throws Exception {
         TestPki pki = new TestPki(folder);
-        start(folder, pki.serve(pki.issue("server")));
+        TestPki foreign = new TestPki(Files.createDirectory(folder.resolve("foreign")));
+        Path both = pki.write("both.pem", Files.readString(pki.authority()) + Files.readString(foreign.authority()));
+        start(folder, pki.serve(pki.issue("server")), both);
         URI follower = URI.create("https://localhost:" + nodes.get(2).http().getPort());
         RestClient billing = new RestClient(follower, pki.client(pki.issue("billing")));
         RestClient ops = new RestClient(follower, pki.client(pki.issue("billing")))
@@ -56,6 +58,11 @@ class RelayedIdentitiesE2eTest {
         assertThat(ops.send("PUT", request, lock, "Content-Type", Answer.JSON).statusCode())
                 .isEqualTo(200);
         checkRoles(billing, ops);
+        RestClient stranger = new RestClient(follower, pki.client(foreign.issue("billing")));
+        assertThat(stranger.send("GET", "/health/live", "").statusCode()).isEqualTo(200);
+        assertThat(stranger.send("GET", "/api/v1/identity", "").statusCode())
+                .as("the leader's client CA decides")
+                .isEqualTo(503);
 
         String leader = RestClient.json(ops.send("GET", "/api/v1/server", "")).getAsJsonArray("nodes").asList().stream()
                 .filter(node -> node.getAsJsonObject().get("leads").getAsBoolean())
@@ -90,7 +97,7 @@ class RelayedIdentitiesE2eTest {
         billing.unlock("billing/a", billing.lock("billing/a"));
     }
 
-    private void start(Path folder, TestPki pki) throws IOException {
+    private void start(Path folder, TestPki pki, Path clientCaOfC) throws IOException {
         Map<String, ServerAddress> members = new TreeMap<>();
         for (String name : List.of("a", "b", "c")) {
             members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
@@ -99,7 +106,9 @@ class RelayedIdentitiesE2eTest {
             Path own = Files.createDirectory(folder.resolve(name));
             nodes.add(new AccessServer(
                     own,
-                    Security.builder().tls(pki.certificate(), pki.key()).clientCa(pki.authority()),
+                    Security.builder()
+                            .tls(pki.certificate(), pki.key())
+                            .clientCa(name.equals("c") ? clientCaOfC : pki.authority()),
                     config -> config.grpcPort(ServerConfig.OFF)
                             .dataDirectory(own.resolve("data"))
                             .cluster(new ClusterConfig(name, members, Optional.empty())),

@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,6 +8,7 @@ import io.claviger.server.ClavigerServer;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,6 +62,44 @@ class NodeAuthorityTest {
             assertThatThrownBy(() -> ClavigerServer.start(config).close())
                     .isInstanceOf(ServerStartException.class)
                     .hasMessageContainingAll(clientCa.toString(), "also valid for nodes");
+        }
+    }
+
+    @Test
+    void S19_aNodeWarnsIfItsPortForNodesBypassesTheChecksOfClients() throws Exception {
+        Optional<Path> nodeCa = Optional.of(nodes.authority());
+        for (Security.Builder checked : List.of(
+                Security.builder().password("secret"),
+                Security.builder().accessFile(accessFile()),
+                trusting(clients.authority()))) {
+            assertThat(NodeAuthority.check(checked.build(), Optional.empty()).orElseThrow())
+                    .contains("act as a node", "--node-ca");
+            assertThat(NodeAuthority.check(checked.build(), nodeCa)).isEmpty();
+        }
+        assertThat(NodeAuthority.check(
+                        trusting(nodes.authority()).password("secret").build(), nodeCa))
+                .isPresent();
+        assertThat(NodeAuthority.check(Security.none(), Optional.empty())).isEmpty();
+    }
+
+    @Test
+    void S14_aRunningNodeTakesNoCaThatLetsItsClientsActAsNodes() throws Exception {
+        Security security =
+                trusting(clients.authority()).accessFile(accessFile()).build();
+        try (Guard guard = Guard.open(security, 10)) {
+            NodeTls tls = NodeTls.of(nodes.certificate(), nodes.key(), nodes.authority());
+            guard.joinCluster(security, tls);
+            SslContext first = tls.accept();
+            Files.writeString(
+                    nodes.authority(), Files.readString(nodes.authority()) + Files.readString(clients.authority()));
+            tls.look();
+            tls.look();
+            assertThat(tls.accept()).isSameAs(first);
+            TestPki third = new TestPki(Files.createDirectory(folder.resolve("third")));
+            Files.writeString(clients.authority(), Files.readString(third.authority()));
+            tls.look();
+            tls.look();
+            assertThat(tls.accept()).isNotSameAs(first);
         }
     }
 

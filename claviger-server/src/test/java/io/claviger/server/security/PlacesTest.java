@@ -8,6 +8,7 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** Tests which clients get a place when there are too many connections. */
@@ -34,6 +35,20 @@ class PlacesTest {
             count++;
         }
         return count;
+    }
+
+    @Test
+    void aClientThatIsPassedOnNeedsNoPasswordHere_butHasProvedNone() {
+        Places places = new Places(8, true);
+        AtomicBoolean isClosed = new AtomicBoolean();
+        Places.Place passed = places.enter(null, () -> isClosed.set(true)).orElseThrow();
+        passed.passedOn();
+        places.enter(null, () -> {}).orElseThrow().leave();
+        assertThat(isClosed).isFalse();
+        assertThat(passed.isPasswordAccepted()).isFalse();
+        passed.passwordAccepted();
+        passed.passedOn();
+        assertThat(passed.isPasswordAccepted()).isTrue();
     }
 
     @Test

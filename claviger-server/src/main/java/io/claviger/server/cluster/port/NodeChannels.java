@@ -1,8 +1,10 @@
 package io.claviger.server.cluster.port;
 
 import io.claviger.ServerAddress;
+import io.claviger.server.FrontAddress;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
+import io.claviger.server.security.NodeTls;
 import io.claviger.server.security.RareMessage;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -27,6 +29,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -60,7 +63,7 @@ final class NodeChannels {
     private static final int MAX_BYTES = 4 << 20;
 
     private static final int LENGTH_BYTES = 4;
-    private static final int CONNECT_MILLIS = 1_000;
+
     private static final int CLOSE_MILLIS = 1_000;
 
     /** With more unsent bytes, calls fail. Netty's default is less than the longest entry. */
@@ -77,6 +80,9 @@ final class NodeChannels {
     private final ExecutorService handshakes =
             Executors.newSingleThreadExecutor(new DefaultThreadFactory("claviger-node-tls", true));
 
+    private final ServerAddress advertised;
+    private final int connectMillis;
+    private final InetSocketAddress address;
     private final @Nullable NodeTls tls;
     private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private final RareMessage refusal = new RareMessage();
@@ -84,9 +90,14 @@ final class NodeChannels {
     /**
      * Starts the event loop.
      *
+     * @param advertised the address at which other nodes reach this one
+     * @param address the address to listen on
      * @param tls the certificates; null = without TLS
      */
-    NodeChannels(@Nullable NodeTls tls) {
+    NodeChannels(ServerAddress advertised, InetSocketAddress address, @Nullable NodeTls tls, Duration electionTimeout) {
+        this.connectMillis = (int) electionTimeout.toMillis();
+        this.advertised = advertised;
+        this.address = address;
         this.tls = tls;
     }
 
@@ -96,7 +107,7 @@ final class NodeChannels {
      * @param handlers returns the handler of a new connection, on the event loop
      * @throws IOException if the port is in use
      */
-    void listen(ServerAddress address, Function<Channel, ChannelHandler> handlers) throws IOException {
+    void listen(Function<Channel, ChannelHandler> handlers) throws IOException {
         ChannelFuture bound = Transport.bootstrap(loop)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator())
                 .childHandler(new ChannelInitializer<Channel>() {
@@ -106,21 +117,34 @@ final class NodeChannels {
                         prepare(channel, security, handlers.apply(channel));
                     }
                 })
-                .bind(resolve(address))
+                .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
+            boolean isLocal =
+                    address.getAddress().isAnyLocalAddress() || NodeAddress.isOfThisMachine(address.getAddress());
+            String remedy = isLocal
+                    ? ""
+                    : ". This machine does not have that address. Behind NAT or in a container, use --node-listen 0.0.0.0";
             throw new ExplainedException(
-                    "this node cannot listen for other nodes on " + address + ": " + reason(bound.cause()),
+                    "this node cannot listen for other nodes on " + FrontAddress.text(address) + ": "
+                            + reason(bound.cause()) + remedy,
                     bound.cause());
         }
         channels.add(bound.channel());
+        log.info("Listening for other nodes on {}", FrontAddress.text(address));
     }
 
-    private static InetSocketAddress resolve(ServerAddress address) throws UnknownHostException {
+    private InetSocketAddress resolve(ServerAddress node) throws UnknownHostException {
+        if (node.equals(advertised)) {
+            // Many kinds of NAT do not lead back to the sender.
+            return address.getAddress().isAnyLocalAddress()
+                    ? new InetSocketAddress(InetAddress.getLoopbackAddress(), address.getPort())
+                    : address;
+        }
         try {
-            return new InetSocketAddress(InetAddress.getByName(address.host()), address.port());
+            return new InetSocketAddress(InetAddress.getByName(node.host()), node.port());
         } catch (UnknownHostException unknown) {
-            throw new UnknownHostException("the host '" + address.host() + "' is unknown");
+            throw new UnknownHostException("the host '" + node.host() + "' is unknown");
         }
     }
 
@@ -136,23 +160,23 @@ final class NodeChannels {
     }
 
     /** Connects to a node. Looks its name up on a thread of its own, because that can take seconds. */
-    CompletableFuture<Channel> connect(ServerAddress address, ChannelHandler handler) {
+    CompletableFuture<Channel> connect(ServerAddress node, ChannelHandler handler) {
         CompletableFuture<Channel> connected = new CompletableFuture<>();
         Bootstrap bootstrap = Transport.connector(loop)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, BUFFERED)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         SslHandler security = tls == null
                                 ? null
-                                : tls.connect().newHandler(channel.alloc(), address.host(), address.port(), handshakes);
+                                : tls.connect().newHandler(channel.alloc(), node.host(), node.port(), handshakes);
                         prepare(channel, security, handler);
                     }
                 });
         helpers.execute(() -> {
             try {
-                bootstrap.connect(resolve(address)).addListener((ChannelFutureListener) opened -> {
+                bootstrap.connect(resolve(node)).addListener((ChannelFutureListener) opened -> {
                     if (opened.isSuccess()) {
                         connected.complete(opened.channel());
                     } else {
@@ -185,8 +209,11 @@ final class NodeChannels {
 
     /** Returns the first reason of a failure, without those that only pass it on. */
     static String reason(Throwable failure) {
+        if (failure instanceof SSLException refused) {
+            return TlsFailures.explain(refused);
+        }
         Throwable cause = failure.getCause();
-        if (cause != null && !(failure instanceof SSLException)) {
+        if (cause != null) {
             return reason(cause);
         }
         // Netty's messages begin with the name of the system call.

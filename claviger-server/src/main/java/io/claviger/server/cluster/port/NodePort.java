@@ -3,8 +3,7 @@ package io.claviger.server.cluster.port;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.ClusterConfig;
-import io.claviger.server.log.ExplainedException;
+import io.claviger.server.security.NodeTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -13,7 +12,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.IOException;
-import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -72,27 +71,15 @@ public final class NodePort {
     }
 
     /** Creates a port that does not listen yet. {@code tls} is null for a port without TLS. */
-    public NodePort(Member self, @Nullable NodeTls tls, Duration electionTimeout) {
+    public NodePort(Member self, InetSocketAddress bound, @Nullable NodeTls tls, Duration electionTimeout) {
         this.self = self;
         this.electionTimeout = electionTimeout;
-        this.channels = new NodeChannels(tls);
+        this.channels = new NodeChannels(self.address(), bound, tls, electionTimeout);
     }
 
-    /** Creates the port of the node with the id {@code peer}. It does not listen yet. */
-    public static NodePort of(ClusterConfig config, String peer) throws IOException {
-        return new NodePort(new Member(peer, config.address()), tls(config), config.electionTimeout());
-    }
-
-    private static @Nullable NodeTls tls(ClusterConfig config) throws IOException {
-        if (config.tls().isPresent()) {
-            return NodeTls.of(config.tls().get());
-        }
-        String host = config.address().host();
-        if (!InetAddress.getByName(host).isLoopbackAddress()) {
-            throw new ExplainedException("node " + config.node() + " is at " + host
-                    + ", and nodes on several machines need certificates: --node-ca, --tls-cert and --tls-key");
-        }
-        return null;
+    /** Creates a port that will listen on the address that other nodes use. */
+    public NodePort(Member self, @Nullable NodeTls tls, Duration electionTimeout) {
+        this(self, new InetSocketAddress(self.address().host(), self.address().port()), tls, electionTimeout);
     }
 
     /** Returns the id of this node, and the address at which other nodes reach it. */
@@ -112,7 +99,7 @@ public final class NodePort {
      * @throws IOException if the port is in use
      */
     public void listen(UnaryOperator<String> answers, Receiver receiver) throws IOException {
-        channels.listen(self.address(), channel -> accept(channel, new Accepted(answers, receiver)));
+        channels.listen(channel -> accept(channel, new Accepted(answers, receiver)));
         channels.loop.scheduleWithFixedDelay(this::expire, EXPIRE_MILLIS, EXPIRE_MILLIS, TimeUnit.MILLISECONDS);
     }
 

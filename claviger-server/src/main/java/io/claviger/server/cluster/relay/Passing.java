@@ -13,9 +13,11 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
 final class Passing extends ChannelInboundHandlerAdapter {
-    private static final int CONNECT_MILLIS = 2_000;
 
     private final Channel self;
     private final CompositeByteBuf early = Unpooled.compositeBuffer();
@@ -56,17 +57,25 @@ final class Passing extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Connects to an address. The channel has this handler, and reads nothing until {@link #join}. */
-    static CompletionStage<Channel> connect(EventLoop loop, InetSocketAddress address) {
+    /**
+     * Connects to a port. The channel has this handler, and reads nothing until {@link #join}.
+     *
+     * @param local the address that the client has used. A port of this node that listens on all addresses must see it
+     * @param prepare gets the channel before it connects
+     */
+    static CompletionStage<Channel> connect(
+            EventLoop loop, InetSocketAddress port, InetAddress local, Consumer<Channel> prepare) {
+        InetSocketAddress address =
+                port.getAddress().isAnyLocalAddress() ? new InetSocketAddress(local, port.getPort()) : port;
         CompletableFuture<Channel> result = new CompletableFuture<>();
         Transport.connector(loop)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel opened) {
                         opened.pipeline().addLast(new Passing(opened));
+                        prepare.accept(opened);
                     }
                 })
                 .connect(address)

@@ -3,14 +3,15 @@ package io.claviger.server.cluster.relay;
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.port.NodePort;
 import io.netty.channel.Channel;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Carries clients through the port for nodes, if the leader listens for clients only on the loopback address of its host.
- * That costs more than a direct connection, but serves the local clients of every node. Thread-safe.
+ * Carries clients through the port for nodes, if the leader listens for clients only on the loopback address of its host,
+ * or is behind NAT. That costs more than a direct connection, but serves the local clients of every node. Thread-safe.
  */
 // Netty's futures need no check: a failed operation closes the channel.
 @SuppressWarnings("FutureReturnValueIgnored")
@@ -18,7 +19,7 @@ public final class Tunnels {
     private final NodePort port;
     private final Function<String, Optional<InetSocketAddress>> fronts;
 
-    /** Accepts tunnels from now on. {@code fronts} returns the address of a front by its name, while this node leads. */
+    /** Accepts tunnels from now on. {@code fronts} returns the address of a port for clients by its name. */
     public Tunnels(NodePort port, Function<String, Optional<InetSocketAddress>> fronts) {
         this.port = port;
         this.fronts = fronts;
@@ -38,7 +39,8 @@ public final class Tunnels {
     }
 
     private static void connect(Channel tunnel, InetSocketAddress front) {
-        Passing.connect(tunnel.eventLoop(), front).whenComplete((opened, failure) -> {
+        InetAddress local = ((InetSocketAddress) tunnel.localAddress()).getAddress();
+        Passing.connect(tunnel.eventLoop(), front, local, opening -> {}).whenComplete((opened, failure) -> {
             if (failure == null) {
                 Passing.join(tunnel, opened);
             } else {

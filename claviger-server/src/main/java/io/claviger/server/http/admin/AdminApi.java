@@ -21,7 +21,7 @@ import io.claviger.server.http.route.Call;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.Refusal;
 import io.claviger.server.http.route.Route;
-import io.claviger.server.security.Backlog;
+import io.claviger.server.security.Guard;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.ArrayList;
@@ -30,6 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -48,19 +49,24 @@ public final class AdminApi implements Api {
     private static final String SERVING = "/health/serving";
     private static final String METRICS = "/metrics";
     private static final String OPEN_METRICS = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-    private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
+    static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
+
+    /** The paths that each node answers itself, in every role. */
+    public static final Set<String> OWN_PAGES = Set.of(LIVE, NodePages.READY, NodePages.METRICS);
 
     private static final Logger log = LoggerFactory.getLogger(AdminApi.class);
 
     private final Console console;
     private final JsonAnswers json;
     private final boolean identities;
+    private final NodePages node;
 
-    /** @param identities whether the server has an access file */
-    public AdminApi(Console console, Backlog backlog, boolean identities) {
-        this.json = new JsonAnswers(backlog);
+    /** Creates the API of a server. */
+    public AdminApi(Console console, Guard guard) {
+        this.json = new JsonAnswers(guard.backlog());
         this.console = console;
-        this.identities = identities;
+        this.identities = guard.access().isPresent();
+        this.node = new NodePages(console, guard);
     }
 
     @Override
@@ -84,6 +90,9 @@ public final class AdminApi implements Api {
 
     @Override
     public Optional<Answer> withoutLeader(Context context, String reason) {
+        if (context.path().equals(NodePages.METRICS)) {
+            return Optional.empty();
+        }
         if (!Call.of(context).access().needsPassword()) {
             Map<String, Answer> probes =
                     Map.of(LIVE, Health.LIVE, READY, Health.NOT_READY, SERVING, Health.NOT_SERVING);
@@ -109,6 +118,7 @@ public final class AdminApi implements Api {
                 new Route(HEAD, SERVING, Access.PROBE, serving),
                 new Route(GET, METRICS, Access.PRIVATE, this::metrics)));
         ConsoleFiles.PATHS.forEach(path -> routes.add(new Route(GET, path, Access.PUBLIC, ConsoleFiles::send)));
+        routes.addAll(node.routes());
         routes.addAll(dataRoutes());
         return routes;
     }

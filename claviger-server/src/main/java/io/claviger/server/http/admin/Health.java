@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionStage;
 /** Answers the health checks. They need no password, so an answer names no client and no lock. */
 record Health(Console console) {
     static final Answer LIVE = answer(200, "live", List.of());
+    static final Answer READY = answer(200, "ready", List.of());
     static final Answer NOT_READY = answer(503, "not ready", List.of());
     static final Answer NOT_SERVING = answer(503, "not serving", List.of());
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
+import io.claviger.server.security.NodeTls;
 import io.claviger.testkit.FreePorts;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
@@ -193,14 +194,39 @@ class NodePortTest {
         assertThatThrownBy(() -> plain.ask(address, "card", 2)).isInstanceOf(IOException.class);
     }
 
+    @Test
+    void L15_bothSidesOfAPortFollowANewCertificateAndCa() throws Exception {
+        NodeTls followed = identity("ours");
+        NodePort node = open("a-1", address, followed);
+        ServerAddress other = freeAddress();
+        NodePort renewed = open("b-1", other, identity("ours"));
+        assertThatThrownBy(() -> node.ask(other, "card", 30))
+                .hasMessageContaining("not signed by a CA in this node's --node-ca");
+        followed.look();
+        followed.look();
+        assertThat(node.ask(other, "card", 30)).isEqualTo("answer to card");
+        file("ours.ca", "half a file");
+        followed.look();
+        followed.look();
+        assertThat(renewed.ask(address, "card", 30)).isEqualTo("answer to card");
+    }
+
+    @Test
+    void aCertificateWithoutTheHostIsExplained() throws Exception {
+        ServerAddress unnamed = new ServerAddress("127.0.0.1", address.port());
+        NodePort node = open("a-1", unnamed, identity("ours"));
+        assertThatThrownBy(() -> node.ask(unnamed, "card", 30))
+                .hasMessageContainingAll("does not name its host", "certs renew");
+    }
+
     private NodeTls identity(String authorityName) throws Exception {
         X509Bundle authority =
                 certificate(authorityName).setIsCertificateAuthority(true).buildSelfSigned();
         X509Bundle node = certificate("node").addSanDnsName("localhost").buildIssuedBy(authority);
-        return NodeTls.of(new ClusterConfig.NodeTls(
+        return NodeTls.of(
                 file(authorityName + ".pem", node.getCertificatePathPEM()),
                 file(authorityName + ".key", node.getPrivateKeyPEM()),
-                file(authorityName + ".ca", authority.getCertificatePEM())));
+                file(authorityName + ".ca", authority.getCertificatePEM()));
     }
 
     private static CertificateBuilder certificate(String name) {

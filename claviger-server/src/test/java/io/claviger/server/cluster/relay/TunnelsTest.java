@@ -6,9 +6,9 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodePort;
-import io.claviger.server.cluster.port.NodeTls;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.Guard;
+import io.claviger.server.security.NodeTls;
 import io.claviger.server.security.RelayedClients;
 import io.claviger.testkit.FreePorts;
 import io.netty.channel.EventLoopGroup;
@@ -23,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,7 +55,19 @@ class TunnelsTest {
                 .buildSelfSigned();
         Path certificate = Files.writeString(folder.resolve("node.pem"), nodes.getCertificatePEM());
         Path key = Files.writeString(folder.resolve("key.pem"), nodes.getPrivateKeyPEM());
-        return NodeTls.of(new ClusterConfig.NodeTls(certificate, key, certificate));
+        return NodeTls.of(certificate, key, certificate);
+    }
+
+    /** Skips the follower's probe, which sends nothing. */
+    private static Socket acceptClient(ServerSocket front) throws IOException {
+        Socket accepted = front.accept();
+        byte[] header = accepted.getInputStream().readNBytes(RelayedClients.HEADER_BYTES);
+        if (header.length == 0) {
+            accepted.close();
+            return acceptClient(front);
+        }
+        assertThat(header).isEqualTo(RelayedClients.header("key", LOOPBACK));
+        return accepted;
     }
 
     /** On two hosts without {@code --listen}, the leader's address for clients is that of the follower. */
@@ -70,22 +81,23 @@ class TunnelsTest {
         NodePort ofFollower =
                 new NodePort(new Member("b-1", freeAddress()), tls, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
         ofFollower.listen(question -> "", new NoCalls());
-        Relay relay = new Relay(
+        ClientPort relay = new ClientPort(
                 "text",
-                Guard.none(),
+                Guard.none().places(),
                 Transport.bootstrap(clientLoop),
                 new InetSocketAddress(LOOPBACK, 0),
-                name -> new CompletableFuture<>());
+                new LeaderRoute(clientLoop, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT));
+        relay.start(client -> client.unsafe().closeForcibly());
         try (ServerSocket front = new ServerSocket(0, 1, LOOPBACK)) {
             var unused = new Tunnels(ofLeader, name -> Optional.of((InetSocketAddress) front.getLocalSocketAddress()));
             Tunnels tunnels = new Tunnels(ofFollower, name -> Optional.empty());
-            relay.leadTo(new Relay.Target(relay.address(), "key", Optional.of(() -> tunnels.open(leader, "text"))));
+            relay.route()
+                    .switchTo(new Role.Following(new Target(
+                            relay.address(), "key", false, Optional.of(() -> tunnels.open(leader, "text")))));
             byte[] bytes = new byte[40_000];
             new Random(1).nextBytes(bytes);
             try (Socket client = new Socket(LOOPBACK, relay.address().getPort());
-                    Socket passedOn = front.accept()) {
-                assertThat(passedOn.getInputStream().readNBytes(RelayedClients.HEADER_BYTES))
-                        .isEqualTo(RelayedClients.header("key", LOOPBACK));
+                    Socket passedOn = acceptClient(front)) {
                 client.getOutputStream().write(bytes);
                 client.shutdownOutput();
                 assertThat(passedOn.getInputStream().readAllBytes()).isEqualTo(bytes);

@@ -1,0 +1,90 @@
+package io.claviger.server.http.node;
+
+import io.claviger.server.cluster.relay.LeaderRoute;
+import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.Places.Place;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forwards the calls of a standby front to the leader, which makes all checks. The front's own routes get only the node's
+ * own pages, and the calls for which no leader is found. A call is never sent twice. Thread-safe.
+ */
+public final class Forwarding extends Handler.Wrapper {
+    private static final String LEADER = "claviger.leader";
+
+    private final LeaderRoute route;
+    private final NodeGuard guard;
+    private final Predicate<Request> isOwn;
+    private final Function<ConnectionMetaData, @Nullable Place> places;
+
+    /**
+     * Creates the handler.
+     *
+     * @param isOwn whether this node answers a call in every role
+     * @param places returns the place of a connection; null if it is over the limit
+     */
+    public Forwarding(
+            LeaderRoute route,
+            NodeGuard guard,
+            Predicate<Request> isOwn,
+            Function<ConnectionMetaData, @Nullable Place> places) {
+        this.route = route;
+        this.guard = guard;
+        this.isOwn = isOwn;
+        this.places = places;
+    }
+
+    @Override
+    public boolean handle(Request request, Response response, Callback callback) throws Exception {
+        if (isOwn.test(request)) {
+            return super.handle(request, response, callback);
+        }
+        // The leader limits how long a call may wait for a lock.
+        request.addIdleTimeoutListener(idle -> false);
+        ConnectionMetaData client = request.getConnectionMetaData();
+        if (client.getAttribute(LEADER) instanceof LeaderConnection known) {
+            known.forward(request, response, callback);
+            return true;
+        }
+        Place place = places.apply(client);
+        if (place != null) {
+            place.passedOn();
+        }
+        InetAddress local = ((InetSocketAddress) client.getLocalSocketAddress()).getAddress();
+        route.openForCalls(local, NodeConnector.isRelayed(client))
+                .thenAccept(found -> found.ifPresentOrElse(
+                        opened -> {
+                            LeaderConnection leader = new LeaderConnection(opened, client, place, guard);
+                            client.setAttribute(LEADER, leader);
+                            leader.forward(request, response, callback);
+                        },
+                        () -> request.getContext().execute(() -> explainOutage(request, response, callback))))
+                .exceptionally(failure -> {
+                    callback.failed(failure);
+                    return null;
+                });
+        return true;
+    }
+
+    private void explainOutage(Request request, Response response, Callback callback) {
+        // Behind a load balancer, the client's next connection may reach a node with a leader.
+        response.getHeaders().put(HttpHeader.CONNECTION, "close");
+        try {
+            if (!super.handle(request, response, callback)) {
+                Response.writeError(request, response, callback, 503);
+            }
+        } catch (Exception failed) {
+            callback.failed(failed);
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package io.claviger.server.http.node;
+
+import io.claviger.server.cluster.relay.LeaderRoute;
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.security.NodeGuard;
+import io.claviger.server.security.Places.Place;
+import io.claviger.server.security.RareMessage;
+import io.claviger.server.security.RelayedClients;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.util.ReferenceCountUtil;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+import org.eclipse.jetty.server.ConnectionMetaData;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connection to the leader for the calls of one client connection. Each ends with the other, so the leader's limits
+ * on connections apply to the client. Confined to the event loop, except for {@link #forward}.
+ */
+// Netty's futures need no check: a failed operation closes the channel.
+@SuppressWarnings("FutureReturnValueIgnored")
+final class LeaderConnection extends ChannelInboundHandlerAdapter {
+    /** The approximate memory of this connection, without TLS and with it. */
+    private static final int PLAIN_BYTES = 3 * 1024;
+
+    private static final int ENCRYPTED_BYTES = 16 * 1024;
+    private static final RareMessage BAD_TLS = new RareMessage();
+    private static final Logger log = LoggerFactory.getLogger(LeaderConnection.class);
+
+    private final LeaderRoute.Opened leader;
+    private final Channel channel;
+    private final ConnectionMetaData client;
+    private final @Nullable Place place;
+    private final NodeGuard guard;
+    private boolean isStarted;
+    private int bytes = PLAIN_BYTES;
+    private @Nullable ForwardedCall call;
+
+    /** @param place null if the client is over the limit of connections */
+    LeaderConnection(LeaderRoute.Opened leader, ConnectionMetaData client, @Nullable Place place, NodeGuard guard) {
+        this.leader = leader;
+        this.channel = leader.channel();
+        this.client = client;
+        this.place = place;
+        this.guard = guard;
+    }
+
+    /** Sends a call, and passes its answer on. Jetty begins the next call only after that. */
+    void forward(Request request, Response response, Callback callback) {
+        channel.eventLoop().execute(() -> {
+            // A new connection reaches the front of this node directly.
+            boolean isLast = leader.isToSelf() || place == null;
+            ForwardedCall next =
+                    new ForwardedCall(channel, request, response, isLast, Callback.from(this::ended, callback));
+            call = next;
+            try {
+                next.send(isStarted ? Optional.empty() : start());
+                if (place != null) {
+                    place.resize(HttpLimits.CONNECTION_BYTES + bytes);
+                    place.beginWait();
+                }
+            } catch (RuntimeException unusable) {
+                log.debug("A call cannot be forwarded", unusable);
+                channel.close();
+            }
+            if (!channel.isActive()) {
+                next.leaderLost();
+            }
+        });
+    }
+
+    /** Begins the protocols. Returns the header with the client's certificates, if the leader needs it. */
+    private Optional<String> start() {
+        isStarted = true;
+        InetSocketAddress remote = (InetSocketAddress) client.getRemoteSocketAddress();
+        InetAddress from = RelayedClients.find(remote).orElseGet(remote::getAddress);
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+        // After it has refused a long body, the leader closes. Its answer must still be read.
+        channel.config().setAutoClose(false);
+        channel.writeAndFlush(Unpooled.wrappedBuffer(
+                guard.asksClients()
+                        ? RelayedClients.vouchingHeader(leader.key(), from)
+                        : RelayedClients.header(leader.key(), from)));
+        guard.towardsLeader(channel, leader.key()).ifPresent(tls -> {
+            channel.pipeline().addLast(tls);
+            bytes = ENCRYPTED_BYTES;
+        });
+        channel.pipeline().addLast(new HttpClientCodec(), this);
+        channel.config().setAutoRead(true);
+        NodeConnector.whenClosed(client, channel::close);
+        return guard.asksClients()
+                ? Optional.of(ClientCertificates.header(leader.key(), ClientCertificates.of(client)))
+                : Optional.empty();
+    }
+
+    private void ended() {
+        if (place != null) {
+            place.endWait();
+        }
+        if (!channel.isActive()) {
+            closeClient();
+        }
+    }
+
+    /** Jetty itself ends a connection after an answer that says so, without cutting off that answer. */
+    private void closeClient() {
+        if (call == null || !call.isLast()) {
+            client.getConnection().getEndPoint().close();
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        if (call != null
+                && call.awaitsAnswer()
+                && message instanceof HttpObject part
+                && part.decoderResult().isSuccess()) {
+            call.received(part);
+        } else {
+            ReferenceCountUtil.release(message);
+            context.close();
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        if (call == null || call.hasEnded()) {
+            closeClient();
+        } else {
+            call.leaderLost();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable lost) {
+        if (lost.getCause() instanceof SSLException refused && BAD_TLS.isDue()) {
+            log.warn(
+                    "HTTP calls cannot be forwarded to the leader: {}. Compare the TLS options of the nodes",
+                    refused.getMessage());
+        }
+        context.close();
+    }
+}

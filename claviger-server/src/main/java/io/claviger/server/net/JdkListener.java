@@ -1,0 +1,35 @@
+package io.claviger.server.net;
+
+import io.netty.channel.Channel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+
+/** A listener whose connections either Netty or Jetty can serve. It needs {@link Transport#newJdkLoop}. */
+public final class JdkListener extends NioServerSocketChannel {
+    /** Returns the socket of a connection that such a listener has accepted, and that has no event loop. */
+    public static SocketChannel socketOf(Channel accepted) {
+        return ((Accepted) accepted).socket;
+    }
+
+    @Override
+    protected int doReadMessages(List<Object> accepted) throws IOException {
+        SocketChannel socket = javaChannel().accept();
+        if (socket == null) {
+            return 0;
+        }
+        accepted.add(new Accepted(this, socket));
+        return 1;
+    }
+
+    private static final class Accepted extends NioSocketChannel {
+        private final SocketChannel socket;
+
+        Accepted(Channel listener, SocketChannel socket) {
+            super(listener, socket);
+            this.socket = socket;
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package io.claviger.server.cluster.relay;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.ServerAddress;
+import io.claviger.server.ClusterConfig;
+import io.claviger.server.cluster.port.NodeAddress;
+import io.claviger.server.net.Inlet;
+import io.claviger.server.net.Transport;
+import io.claviger.server.security.Guard;
+import io.claviger.server.security.RelayedClients;
+import io.claviger.testkit.FreePorts;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ClientPortTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+    private static final String KEY = "key";
+
+    private final EventLoopGroup loops = Transport.newLoops(1, "test");
+    private final ServerSocket leader = new ServerSocket(0, 1, LOOPBACK);
+    private final LeaderRoute route = new LeaderRoute(loops, false, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+    private final ClientPort port = new ClientPort(
+            "text", Guard.none().places(), Transport.bootstrap(loops), new InetSocketAddress(LOOPBACK, 0), route);
+
+    ClientPortTest() throws IOException {
+        port.start(front("s"));
+    }
+
+    /** Returns a front that greets its clients. */
+    private Consumer<Channel> front(String greeting) {
+        Inlet inlet = new Inlet();
+        Transport.bootstrap(loops, inlet)
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel client) {
+                        client.writeAndFlush(Unpooled.wrappedBuffer(bytes(greeting)));
+                    }
+                })
+                .bind(port.address())
+                .syncUninterruptibly();
+        return inlet::accept;
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        port.close(1_000);
+        leader.close();
+
+        loops.shutdownGracefully();
+    }
+
+    private static Target target(ServerSocket front) {
+        return new Target((InetSocketAddress) front.getLocalSocketAddress(), KEY, false, Optional.empty());
+    }
+
+    /** Follows the leader, which gets a probe first. */
+    private void follow() throws IOException {
+        route.switchTo(new Role.Following(target(leader)));
+        leader.accept().close();
+    }
+
+    private Socket connect() throws IOException {
+        return new Socket(LOOPBACK, port.address().getPort());
+    }
+
+    private static Socket accept(ServerSocket front) throws IOException {
+        Socket passedOn = front.accept();
+        assertThat(passedOn.getInputStream().readNBytes(RelayedClients.HEADER_BYTES))
+                .isEqualTo(RelayedClients.header(KEY, LOOPBACK));
+        return passedOn;
+    }
+
+    @RepeatedTest(20)
+    void bytesArrive_andAConnectionEnds_whenBothSidesHaveSentEverything() throws Exception {
+        follow();
+        try (Socket client = connect();
+                Socket passedOn = accept(leader)) {
+            client.getOutputStream().write(bytes("ping"));
+            client.shutdownOutput();
+            assertThat(passedOn.getInputStream().readAllBytes()).isEqualTo(bytes("ping"));
+            passedOn.getOutputStream().write(bytes("pong"));
+            passedOn.shutdownOutput();
+            assertThat(client.getInputStream().readAllBytes()).isEqualTo(bytes("pong"));
+            while (port.connections() > 0) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void clientsLeaveTheStandbyFrontForANewLeader() throws Exception {
+        try (Socket client = connect()) {
+            assertThat(client.getInputStream().read()).isEqualTo('s');
+            follow();
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void L14_aClientThatArrivesDuringTheElectionIsServedByTheWinner() throws Exception {
+        follow();
+        try (Socket former = connect();
+                Socket passedOn = accept(leader)) {
+            route.switchTo(new Role.Elected());
+            assertThat(former.getInputStream().read()).isEqualTo(-1);
+            assertThat(passedOn.getInputStream().read()).isEqualTo(-1);
+        }
+        await(() -> port.connections() == 0);
+        try (Socket client = connect()) {
+            await(() -> port.connections() == 1);
+            route.switchTo(new Role.Leading(front("l"), target(leader)));
+            assertThat(client.getInputStream().read()).isEqualTo('l');
+        }
+    }
+
+    @Test
+    void aWaitingClientIsClosedWithThePort() throws Exception {
+        route.switchTo(new Role.Elected());
+        try (Socket client = connect()) {
+            await(() -> port.connections() == 1);
+            port.close(1_000);
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void anUnreachableLeaderIsNoticedWithoutClients_andSoIsItsReturn() throws Exception {
+        int closed = FreePorts.next();
+        route.switchTo(
+                new Role.Following(new Target(new InetSocketAddress(LOOPBACK, closed), KEY, false, Optional.empty())));
+        await(route::isBroken);
+        assertThat(route.hasLeader()).isFalse();
+        try (ServerSocket back = new ServerSocket(closed, 1, LOOPBACK)) {
+            back.accept().close();
+            await(route::hasLeader);
+        }
+    }
+
+    private static void await(BooleanSupplier condition) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            Thread.sleep(1);
+        }
+    }
+
+    private static PortList list(boolean isOneMachine, boolean isTranslated, PortList.Calls calls) {
+        return new PortList(
+                new NodeAddress(new ServerAddress("lock1", 1), new InetSocketAddress(1), isOneMachine, isTranslated),
+                KEY,
+                calls);
+    }
+
+    private Target under(String announcement, PortList own) {
+        return ((Role.Following) own.under(announcement, port, CompletableFuture::new)).leader();
+    }
+
+    @Test
+    void aFollowerUsesThePortForNodesIfTheLeadersAddressLeadsElsewhere() {
+        PortList local = list(true, false, PortList.Calls.PLAIN);
+        assertThat(under("text=127.0.0.1:1,key=k", local).tunnel()).isEmpty();
+        assertThat(under(local.announce(List.of(port)), local).tunnel())
+                .as("its own port")
+                .isPresent();
+        assertThat(under("text=127.0.0.1:1,key=k", list(false, false, PortList.Calls.PLAIN))
+                        .tunnel())
+                .as("the loopback address of another machine")
+                .isPresent();
+        String behindNat = list(false, true, PortList.Calls.PLAIN)
+                .announce(List.of(port))
+                .replace(":" + port.address().getPort(), ":1");
+        assertThat(under(behindNat, local).tunnel()).isPresent();
+    }
+
+    @Test
+    void callsAreForwardedOnlyToALeaderThatProtectsThemAlike() {
+        String released = "text=127.0.0.1:1,key=k";
+        PortList tls = list(true, false, PortList.Calls.TLS);
+        PortList certificates = list(true, false, PortList.Calls.CLIENT_CERTIFICATES);
+        assertThat(under(released, tls).takesCalls()).isTrue();
+        assertThat(under(released, certificates).takesCalls()).isFalse();
+        assertThat(under(certificates.announce(List.of(port)), certificates).takesCalls())
+                .isTrue();
+        assertThat(under(certificates.announce(List.of(port)), tls).takesCalls())
+                .isFalse();
+    }
+
+    @Test
+    void aFormerLeaderDoesNotPassOnTheConnectionOfAnotherRelay() throws Exception {
+        follow();
+        try (Socket otherRelay = connect();
+                Socket passedOn = accept(leader)) {
+            otherRelay.getOutputStream().write(RelayedClients.header("the former leader's key", LOOPBACK));
+            assertThat(passedOn.getInputStream().read()).isEqualTo(-1);
+            assertThat(otherRelay.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+}
