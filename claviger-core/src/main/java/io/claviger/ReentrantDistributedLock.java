@@ -47,11 +47,42 @@ public final class ReentrantDistributedLock implements Lock {
     private static final class Entry extends ThreadHold {
         private final SharedLease shared;
         private final LockPart wanted;
+        private final boolean expires;
 
-        Entry(SharedLease shared, LockPart wanted) {
+        Entry(SharedLease shared, LockPart wanted, boolean expires) {
             super(shared);
             this.shared = shared;
             this.wanted = wanted;
+            this.expires = expires && shared.part().expires();
+        }
+
+        void begin() {
+            countExpiring(1);
+            add();
+        }
+
+        /** Returns whether this was the last share. */
+        boolean end() {
+            remove();
+            countExpiring(-1);
+            return shared.leave();
+        }
+
+        private void countExpiring(int change) {
+            if (expires) {
+                shared.renewals().orElseThrow().countExpiring(change);
+            }
+        }
+
+        @Override
+        public boolean hasTimeToLive() {
+            return expires;
+        }
+
+        /** Guards of storage must refuse the writes that follow an expiry. */
+        @Override
+        public boolean isCurrent() {
+            return true;
         }
     }
 
@@ -106,8 +137,7 @@ public final class ReentrantDistributedLock implements Lock {
     @Override
     public void unlock() {
         Entry entry = newestEntry();
-        entry.remove();
-        if (entry.shared.leave()) {
+        if (entry.end()) {
             entry.lease().release();
         } else if (!entry.lease().isValid() && entriesOfLock().isEmpty()) {
             LockedRun.throwIfLost(entry.lease());
@@ -145,12 +175,13 @@ public final class ReentrantDistributedLock implements Lock {
     }
 
     private List<Entry> entriesOfLock() {
-        return ThreadHolds.find(Entry.class, entry -> entry.wanted.isOfSameLock(part));
+        return ThreadHolds.find(part, Entry.class, entry -> entry.wanted.isOfSameLock(part));
     }
 
     /** Returns the entries of the views with the same permits. Readers and writers count separately. */
     private List<Entry> entries() {
         return ThreadHolds.find(
+                part,
                 Entry.class,
                 entry -> entry.wanted.isOfSameLock(part)
                         && entry.wanted.permits() == part.permits()
@@ -166,18 +197,21 @@ public final class ReentrantDistributedLock implements Lock {
     }
 
     private boolean reenter() {
-        Optional<SharedLease> held = ThreadHolds.share(part);
-        if (held.isPresent()) {
-            new Entry(held.get(), part).add();
-            return true;
-        }
         List<Entry> outer = entriesOfLock();
         if (outer.isEmpty()) {
-            return false;
+            Optional<SharedLease> held = ThreadHolds.share(part);
+            held.ifPresent(shared -> new Entry(shared, part, part.expires()).begin());
+            return held.isPresent();
         }
-        // Only the first lock() of a thread requests a lease.
-        outer.get(0).lease().checkpoint();
-        throw outer.get(0).shared.part().tooWeakFor(part);
+        // Among views, the lease and the options of the first lock() apply.
+        Entry first = outer.get(0);
+        first.lease().checkpoint();
+        if (!first.shared.part().serves(part)) {
+            throw first.shared.part().tooWeakFor(part);
+        }
+        first.shared.share();
+        new Entry(first.shared, part, first.expires).begin();
+        return true;
     }
 
     private boolean entered(Optional<Lease> lease) {
@@ -186,6 +220,6 @@ public final class ReentrantDistributedLock implements Lock {
     }
 
     private void enter(Lease lease) {
-        new Entry(new SharedLease(lease, part), part).add();
+        new Entry(new SharedLease(lease, part), part, part.expires()).begin();
     }
 }

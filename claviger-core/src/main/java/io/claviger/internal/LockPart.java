@@ -8,6 +8,7 @@ import io.claviger.LockOptions;
 import io.claviger.ReentrantDistributedLock;
 import io.claviger.engine.Limits;
 import io.claviger.spi.LockBackend;
+import io.claviger.spi.TimeSource;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -72,20 +73,23 @@ public record LockPart(
         return Objects.equals(name, other.name) && client.equals(other.client);
     }
 
-    /**
-     * Returns whether a grant of this part is enough for a nested request for the same lock.
-     *
-     * @throws IllegalStateException if it is not, and the request cannot be granted beside it
-     */
+    /** Returns whether a grant of this part is enough for a nested request for the same lock. */
     public boolean serves(LockPart wanted) {
-        boolean sameKind = capacity == wanted.capacity;
-        if (sameKind ? permits >= wanted.permits : permits == capacity && !wanted.isReadWrite()) {
-            return true;
-        }
-        if (sameKind ? wanted.permits > capacity - permits : isReadWrite() || wanted.isReadWrite()) {
+        return capacity == wanted.capacity ? permits >= wanted.permits : permits == capacity && !wanted.isReadWrite();
+    }
+
+    /**
+     * Checks a call that is nested among Spring's forms, whatever its timeout. A call for a whole semaphore passes: it
+     * may be a try that asks whether the semaphore is unused.
+     *
+     * @throws IllegalStateException if it has another mode, or needs more permits than this part has or leaves
+     */
+    public void checkNested(LockPart wanted) {
+        boolean lacksRoom =
+                capacity == wanted.capacity && wanted.permits > capacity - permits && wanted.permits < capacity;
+        if (!serves(wanted) && (lacksRoom || isReadWrite() || wanted.isReadWrite())) {
             throw tooWeakFor(wanted);
         }
-        return false;
     }
 
     /** Returns the refusal of a nested request that needs more than this part. */
@@ -106,8 +110,13 @@ public record LockPart(
     }
 
     /** Returns whether a grant ends by itself while its thread waits. */
-    boolean expires() {
+    public boolean expires() {
         return options.lease().isPresent() && options.renewal() == LockOptions.Renewal.MANUAL;
+    }
+
+    /** Returns the clock of a lock that {@link #expires}. The options of a lock are known only with its client. */
+    TimeSource time() {
+        return (client instanceof LockClient opaque ? opaque.backend() : (LockBackend) client).time();
     }
 
     /** Returns whether the backend knows that both are of one actor, and so reports their deadlock itself. */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class SharedLease {
     private final Lease lease;
     private final LockPart part;
+    private final Optional<NestedRenewals> renewals;
     private final AtomicInteger shares = new AtomicInteger(1);
     private final Set<Consumer<LossReason>> listeners = ConcurrentHashMap.newKeySet();
     private final Map<Class<?>, Object> attachments = new ConcurrentHashMap<>();
@@ -30,6 +31,7 @@ public final class SharedLease {
     public SharedLease(Lease lease, LockPart part) {
         this.lease = lease;
         this.part = part.grantedAs(lease);
+        this.renewals = part.expires() ? Optional.of(new NestedRenewals(lease, part, shares::get)) : Optional.empty();
     }
 
     public Lease lease() {
@@ -38,6 +40,11 @@ public final class SharedLease {
 
     public LockPart part() {
         return part;
+    }
+
+    /** Returns the renewals for nested calls; empty unless the lease is manual. */
+    public Optional<NestedRenewals> renewals() {
+        return renewals;
     }
 
     /** Returns the state that an adapter keeps with this lease, and creates it at the first call. */
@@ -83,7 +90,11 @@ public final class SharedLease {
 
     /** Gives up a share. Returns whether it was the last one; the caller must then release the lease. */
     public boolean leave() {
-        return shares.decrementAndGet() == 0;
+        boolean isLast = shares.decrementAndGet() == 0;
+        if (isLast) {
+            renewals.ifPresent(NestedRenewals::stop);
+        }
+        return isLast;
     }
 
     /** Gives up a share. The last one blocks until the lock is released. */

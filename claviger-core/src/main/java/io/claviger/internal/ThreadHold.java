@@ -1,8 +1,11 @@
 package io.claviger.internal;
 
 import io.claviger.Lease;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +13,12 @@ import org.jspecify.annotations.Nullable;
  * subclass.
  */
 public class ThreadHold {
-    private final List<ThreadHold> table = ThreadHolds.table();
+    private static final AtomicLong CREATED = new AtomicLong();
+
+    /** Orders the entries of a thread by their age. */
+    final long number = CREATED.incrementAndGet();
+
+    private final Map<String, List<ThreadHold>> table = ThreadHolds.table();
     private final Lease lease;
 
     /** Null if the lock of the lease is unknown. */
@@ -35,12 +43,20 @@ public class ThreadHold {
 
     /** Adds this entry to the table of its thread. */
     public final void add() {
-        table.add(this);
+        synchronized (table) {
+            table.computeIfAbsent(name(), first -> new ArrayList<>()).add(this);
+        }
     }
 
     /** Removes this entry. Any thread may call it. */
     public final void remove() {
-        table.remove(this);
+        synchronized (table) {
+            table.computeIfPresent(name(), (name, holds) -> holds.remove(this) && holds.isEmpty() ? null : holds);
+        }
+    }
+
+    private String name() {
+        return part == null ? "" : part.name();
     }
 
     public final Lease lease() {
@@ -64,4 +80,14 @@ public class ThreadHold {
 
     /** Runs before a nested call takes a share. It may block. */
     protected void beforeSharing() {}
+
+    /** Runs before a manual lease is first renewed for a nested call. From then on, it may outlast its length. */
+    protected void beforeRenewals() {}
+
+    /** Applies {@link LockPart#checkNested} to a request for the lock of this entry. */
+    public final void checkNested(LockPart wanted) {
+        if (part != null && part.isOfSameLock(wanted) && lease.isValid()) {
+            part.checkNested(wanted);
+        }
+    }
 }

@@ -7,10 +7,12 @@ import io.claviger.LockedCall;
 import io.claviger.LockedTask;
 import io.claviger.spi.LockedRun;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
@@ -20,19 +22,46 @@ import java.util.function.Predicate;
  * <p>A lease from {@code acquire()} is not here, because any thread may release it.
  */
 public final class ThreadHolds {
-    /** The oldest first. A reader holds no monitor, because a lease that finds its end calls listeners. */
-    private static final ThreadLocal<List<ThreadHold>> TABLE = ThreadLocal.withInitial(CopyOnWriteArrayList::new);
+    /**
+     * The entries by the names of their locks. Each map is guarded by itself. Readers work on a copy, because a lease
+     * that finds its end calls listeners.
+     */
+    private static final ThreadLocal<Map<String, List<ThreadHold>>> TABLE = ThreadLocal.withInitial(LinkedHashMap::new);
 
     private ThreadHolds() {}
 
-    static List<ThreadHold> table() {
+    static Map<String, List<ThreadHold>> table() {
         return TABLE.get();
     }
 
     /** Returns the entries of this thread that have a type and meet a condition, the oldest first. */
     public static <H extends ThreadHold> List<H> find(Class<H> type, Predicate<H> condition) {
+        Map<String, List<ThreadHold>> table = table();
+        List<ThreadHold> all = new ArrayList<>();
+        synchronized (table) {
+            table.values().forEach(all::addAll);
+        }
+        List<H> found = select(all, type, condition);
+        found.sort(Comparator.<ThreadHold>comparingLong(hold -> hold.number));
+        return found;
+    }
+
+    /** Like {@link #find(Class, Predicate)}, among the entries with the name of a lock. */
+    public static <H extends ThreadHold> List<H> find(LockPart lock, Class<H> type, Predicate<H> condition) {
+        return select(named(lock), type, condition);
+    }
+
+    private static List<ThreadHold> named(LockPart lock) {
+        Map<String, List<ThreadHold>> table = table();
+        synchronized (table) {
+            return List.copyOf(table.getOrDefault(lock.name(), List.of()));
+        }
+    }
+
+    private static <H extends ThreadHold> List<H> select(
+            List<ThreadHold> holds, Class<H> type, Predicate<H> condition) {
         List<H> found = new ArrayList<>();
-        for (ThreadHold hold : table()) {
+        for (ThreadHold hold : holds) {
             if (type.isInstance(hold) && condition.test(type.cast(hold))) {
                 found.add(type.cast(hold));
             }
@@ -41,14 +70,14 @@ public final class ThreadHolds {
     }
 
     /**
-     * Takes a share of a lease that this thread holds through a reentrant form.
+     * Takes a share of a lease that this thread holds through a reentrant form. A manual lease is renewed for the
+     * caller, which may <b>block</b>.
      *
      * @return empty if the caller must request the lock
-     * @throws IllegalStateException if the thread's grant is too weak; see {@link LockPart#serves}
      * @throws LeaseLostException if the thread has lost the lock
      */
     public static Optional<SharedLease> share(LockPart wanted) {
-        for (ThreadHold hold : table()) {
+        for (ThreadHold hold : named(wanted)) {
             SharedLease shared = hold.offered;
             if (shared == null || !shared.part().isOfSameLock(wanted) || hold.hasExpired()) {
                 continue;
@@ -57,11 +86,28 @@ public final class ThreadHolds {
             if (!hold.hasTimeToLive()) {
                 LockedRun.throwIfLost(hold.lease());
             }
-            if (hold.lease().isValid() && shared.part().serves(wanted) && shared.share()) {
+            if (hold.lease().isValid()
+                    && shared.part().serves(wanted)
+                    && shared.share()
+                    && outlasts(hold, shared, wanted)) {
                 return Optional.of(shared);
             }
         }
         return Optional.empty();
+    }
+
+    /** Lets a lease last as long as a new share needs it. If that fails, it gives the share up. */
+    private static boolean outlasts(ThreadHold hold, SharedLease shared, LockPart wanted) {
+        try {
+            shared.renewals().ifPresent(renewals -> renewals.cover(wanted, hold::beforeRenewals));
+            return true;
+        } catch (LeaseLostException justExpired) {
+            shared.closeAsync();
+            return false;
+        } catch (RuntimeException failed) {
+            shared.closeAsync();
+            throw failed;
+        }
     }
 
     /** Runs a task while this thread counts as a holder of a lock. Nested calls cannot share the lease. */
@@ -89,6 +135,7 @@ public final class ThreadHolds {
      * @throws IllegalStateException if the request needs permits that only this thread can release
      */
     public static void checkWait(DistributedLock lock) {
+        // Only this thread adds entries, so it needs no monitor to see that there are none.
         if (!table().isEmpty()) {
             LockPart.of(lock).ifPresent(ThreadHolds::checkWait);
         }
@@ -97,9 +144,12 @@ public final class ThreadHolds {
     private static void checkWait(LockPart wanted) {
         IdentityHashMap<Lease, LockPart> own = new IdentityHashMap<>();
         boolean isReentrant = true;
-        for (ThreadHold hold : table()) {
+        for (ThreadHold hold : named(wanted)) {
             LockPart part = hold.part;
-            if (part != null && part.competesWith(wanted) && !part.expires() && staysTaken(hold)) {
+            if (part != null
+                    && part.competesWith(wanted)
+                    && (hold.offered != null || !part.expires())
+                    && staysTaken(hold)) {
                 own.put(hold.lease(), part);
                 isReentrant &= hold.offered != null;
             }
@@ -107,6 +157,9 @@ public final class ThreadHolds {
         long taken = own.values().stream().mapToLong(LockPart::permits).sum();
         if (taken + wanted.permits() > wanted.capacity()
                 && !own.values().stream().allMatch(wanted::isOfSameActor)) {
+            if (own.values().stream().noneMatch(part -> part.serves(wanted))) {
+                throw own.values().iterator().next().tooWeakFor(wanted);
+            }
             throw new IllegalStateException("this thread already holds '" + wanted.name() + "' through "
                     + (isReentrant
                             ? "asReentrantLock(), @Locked or the lock registry, and this call is not reentrant"

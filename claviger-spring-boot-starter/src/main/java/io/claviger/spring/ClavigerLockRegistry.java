@@ -59,7 +59,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key) {
-        find(NameText.of(key)).renew(Optional.empty());
+        renew(NameText.of(key), Optional.empty());
     }
 
     /**
@@ -69,7 +69,13 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
      */
     @Override
     public void renewLock(Object key, Duration timeToLive) {
-        find(NameText.of(key)).renew(Optional.of(timeToLive));
+        renew(NameText.of(key), Optional.of(timeToLive));
+    }
+
+    private void renew(String name, Optional<Duration> timeToLive) {
+        RegistryHold newest = find(name);
+        newest.renew(timeToLive);
+        ThreadHolds.find(RegistryHold.class, hold -> hold.encloses(newest)).forEach(outer -> outer.renew(timeToLive));
     }
 
     /** Returns the newest hold of this thread. An expired one counts only if there is no other. */
@@ -112,11 +118,13 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
             LockPart wanted = part(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
             List<RegistryHold> own = ThreadHolds.find(
                     RegistryHold.class, hold -> hold.key().equals(key) && hold.isOf(wanted) && !hold.hasExpired());
-            if (!own.isEmpty()) {
-                own.get(0).enter(timeToLive);
+            RegistryHold newest = own.isEmpty() ? null : own.get(own.size() - 1);
+            // A call without a time to live must not end with that of an earlier call.
+            if (newest != null && (timeToLive.isPresent() || !newest.hasTimeToLive())) {
+                newest.enter(timeToLive);
                 return true;
             }
-            Optional<SharedLease> ofThread = ThreadHolds.share(wanted);
+            Optional<SharedLease> ofThread = MethodHold.share(wanted);
             Optional<SharedLease> held = ofThread.isPresent() ? ofThread : acquire(timeToLive, request);
             held.ifPresent(shared ->
                     new RegistryHold(key, wanted, shared, timeToLive, client.backend()).begin(ofThread.isPresent()));

@@ -102,6 +102,7 @@ final class LeaseTurns {
             return Optional.empty();
         }
         for (SharedLease shared : List.copyOf(idle)) {
+            shared.part().checkNested(waiter.part);
             if (shared.part().serves(waiter.part) && shared.share()) {
                 idle.remove(shared);
                 waiters.remove(waiter);

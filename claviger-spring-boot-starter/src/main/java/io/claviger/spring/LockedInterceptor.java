@@ -4,7 +4,6 @@ import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.internal.SharedLease;
-import io.claviger.internal.ThreadHolds;
 import io.claviger.spi.Callbacks;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
@@ -57,7 +56,7 @@ final class LockedInterceptor implements MethodInterceptor {
         LockedMethod method = request.method();
         DistributedLock lock = request.lock();
         Optional<JobCall> job = request.newJob();
-        Optional<SharedLease> ofThread = ThreadHolds.share(request.part());
+        Optional<SharedLease> ofThread = MethodHold.share(request.part());
         Optional<SharedLease> held = ofThread.or(
                 () -> acquire(lock, method.maxWait(job)).map(lease -> new SharedLease(lease, request.part())));
         if (held.isEmpty()) {

@@ -1,10 +1,12 @@
 package io.claviger.spring;
 
 import io.claviger.LossReason;
+import io.claviger.internal.LockPart;
 import io.claviger.internal.SharedLease;
 import io.claviger.internal.ThreadHold;
 import io.claviger.internal.ThreadHolds;
 import io.claviger.spi.LockedRun;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,11 +25,22 @@ final class MethodHold extends ThreadHold {
         this.isNested = isNested;
     }
 
+    /** Like {@link ThreadHolds#share}, after the check against the thread's other locks from Spring. */
+    static Optional<SharedLease> share(LockPart wanted) {
+        ThreadHolds.find(
+                        wanted,
+                        ThreadHold.class,
+                        hold -> (hold instanceof MethodHold || hold instanceof RegistryHold) && !hold.hasExpired())
+                .forEach(outer -> outer.checkNested(wanted));
+        return ThreadHolds.share(wanted);
+    }
+
     /** Runs the method. The outermost running method under a lease interrupts the thread on a loss, and reports it. */
     @SuppressWarnings("NullAway") // The result is null if the method returns nothing.
     @Nullable
     Object run(Callable<@Nullable Object> method) throws Exception {
-        if (!ThreadHolds.find(MethodHold.class, outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
+        if (!ThreadHolds.find(
+                        shared.part(), MethodHold.class, outer -> outer.interruptsOnLoss && outer.shared.equals(shared))
                 .isEmpty()) {
             return method.call();
         }

@@ -37,7 +37,7 @@ final class OpenTransactions {
         CurrentLeases.get().forEach(LockedRun::throwIfLost);
         for (RegistryHold hold : OF_THREAD.get().getOrDefault(transaction, List.of())) {
             if (hold.guardsTransactions()) {
-                LockedRun.throwIfLost(hold.lease());
+                hold.throwIfEnded();
             }
         }
     }

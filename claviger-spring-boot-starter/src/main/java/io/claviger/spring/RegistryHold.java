@@ -9,6 +9,7 @@ import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockedRun;
 import io.claviger.spi.TimeSource;
+import io.claviger.spi.Validity;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Optional;
@@ -28,9 +29,10 @@ final class RegistryHold extends ThreadHold {
     private final AtomicBoolean left = new AtomicBoolean();
     private Optional<Duration> timeToLive;
     private volatile boolean guardsTransactions = true;
+    private volatile boolean isNested;
     private int calls = 1;
 
-    /** Ends a hold with a time to live whose lease belongs to an enclosing call, and so has another length. */
+    /** Ends a hold with a time to live whose lease lasts longer, for an enclosing or a nested call. */
     private TimeSource.@Nullable Timer timer;
 
     private long timerEndNanos;
@@ -51,12 +53,21 @@ final class RegistryHold extends ThreadHold {
      * @param isNested whether the lease is that of an enclosing call. A new lease is itself the time to live
      */
     void begin(boolean isNested) {
+        this.isNested = isNested;
         add();
         if (timeToLive.isPresent()) {
             OpenTransactions.watch(this);
             if (isNested) {
                 startTimer(timeToLive.get());
             }
+        }
+    }
+
+    @Override
+    protected void beforeRenewals() {
+        if (timer == null && timeToLive.isPresent()) {
+            startTimer(lease().validity()
+                    .plusNanos(Validity.marginNanos(timeToLive.get().toNanos())));
         }
     }
 
@@ -80,6 +91,11 @@ final class RegistryHold extends ThreadHold {
     /** Returns whether this is a hold of a lock. A client may map one key to several locks, such as one per tenant. */
     boolean isOf(LockPart lock) {
         return requested.isOfSameLock(lock);
+    }
+
+    /** Returns whether this is another hold of the same key and lease that still counts. */
+    boolean encloses(RegistryHold newest) {
+        return !equals(newest) && key.equals(newest.key) && shared.equals(newest.shared) && !hasExpired();
     }
 
     /** Returns whether a loss of the lease fails the transactions that have run under this hold. */
@@ -118,6 +134,7 @@ final class RegistryHold extends ThreadHold {
         throwIfEnded();
         if (timeToLive.isPresent() && length.isPresent() && timer == null) {
             lease().renew(length.get());
+            timeToLive = length;
             return;
         }
         lease().renew();
@@ -130,8 +147,8 @@ final class RegistryHold extends ThreadHold {
     /** Gives up the share of an expired lock. A second call has no effect. */
     void leave() {
         if (left.compareAndSet(false, true)) {
-            // A lost lease must still fail the open transactions.
-            if (lease().isValid()) {
+            // A lost lease, and the end of an own lease, must still fail the open transactions.
+            if (isNested && lease().isValid()) {
                 guardsTransactions = false;
             }
             shared.closeAsync();
@@ -156,7 +173,7 @@ final class RegistryHold extends ThreadHold {
         }
     }
 
-    private void throwIfEnded() {
+    void throwIfEnded() {
         try {
             lease().checkpoint();
         } catch (IllegalStateException releasedByTimer) {

@@ -20,6 +20,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -79,6 +80,11 @@ class NestedLocksTest {
         @Locked(value = "a", mode = Locked.Mode.WRITE)
         public void write(Work work) throws Exception {
             work.run();
+        }
+
+        @Locked(value = "a", mode = Locked.Mode.WRITE, skip = true)
+        public Optional<String> tryWrite() {
+            return Optional.of("written");
         }
 
         @Locked(value = "a", capacity = 3)
@@ -251,6 +257,9 @@ class NestedLocksTest {
             reader.around(() -> assertRefused(write::acquire));
             reader.around(() -> client.runLocked(read, lease -> assertGrants(2)));
         }
+        methods.read(() -> assertThat(write.asReentrantLock().tryLock()).isFalse());
+        form(read.asReentrantLock()).around(() -> assertThat(methods.tryWrite()).isEmpty());
+        methods.read(() -> assertRefused(methods::tryWrite));
     }
 
     @Test
@@ -346,7 +355,8 @@ class NestedLocksTest {
     @Test
     void R4_aWaitThatCanEndIsNotRefused() throws Exception {
         registry.obtain("a").lock(LIFE);
-        methods.mutex(() -> assertWaits(lock));
+        assertWaits(lock);
+        methods.mutex(() -> assertRefused(lock::acquire));
         registry.obtain("a").unlock();
         try (Lease ofNoThread = lock.acquire()) {
             CurrentLeases.run(ofNoThread, lease -> assertWaits(lock));
@@ -358,6 +368,48 @@ class NestedLocksTest {
         DistributedLock ofActor = client.lock("a", LockOptions.DEFAULT.withActor("job"));
         form(ofActor.asReentrantLock())
                 .around(() -> assertThatThrownBy(ofActor::acquire).isInstanceOf(DeadlockException.class));
+    }
+
+    private void workLongerThanTheLease() {
+        locks.advance(LIFE.multipliedBy(3));
+        assertGrants(1);
+    }
+
+    @Test
+    void R5_aTimeToLiveDoesNotEndANestedCall() throws Exception {
+        for (Form inner : reentrant) {
+            registry.obtain("a").lock(LIFE);
+            inner.around(this::workLongerThanTheLease);
+            lock.acquire().close();
+            assertThatThrownBy(registry.obtain("a")::unlock).hasCauseInstanceOf(LeaseLostException.class);
+        }
+    }
+
+    @Test
+    void R5_aNestedCallDoesNotProlongATimeToLive_whoseEndStillFailsTransactions() throws Exception {
+        registry.obtain("a").lock(LIFE);
+        OpenTransactions.begin(this);
+        locks.advance(LIFE.minusMinutes(20));
+        view.around(() -> {});
+        locks.advance(Duration.ofMinutes(19));
+        OpenTransactions.throwIfLost(this);
+        locks.advance(Duration.ofMinutes(1));
+        lock.acquire().close();
+        assertThatThrownBy(() -> OpenTransactions.throwIfLost(this)).isInstanceOf(LeaseLostException.class);
+        OpenTransactions.end(this);
+    }
+
+    @Test
+    void R5_theManualLeaseOfAViewExpiresAfterTheNestedCall_andThenHindersNoOtherForm() throws Exception {
+        Lock manual = client.lock("a", LockOptions.manualLease(LIFE)).asReentrantLock();
+        for (Form inner : List.<Form>of(methods::mutex, form(registry.obtain("a")))) {
+            manual.lock();
+            inner.around(this::workLongerThanTheLease);
+            locks.advance(LIFE);
+            assertThat(client.holders("a")).isEmpty();
+            inner.around(() -> assertThat(client.holders("a")).hasSize(1));
+            assertThatThrownBy(manual::unlock).isInstanceOf(LeaseLostException.class);
+        }
     }
 
     @Test
