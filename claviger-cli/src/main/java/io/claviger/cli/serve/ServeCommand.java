@@ -220,6 +220,11 @@ public final class ServeCommand extends CliCommand {
             throw new BadOptionException("--listen", "needs an address");
         }
         InetAddress[] addresses = InetAddress.getAllByName(ports.host);
+        if (!settings.trustedProxies().isEmpty() && !settings.authenticates()) {
+            complain(
+                    "WARNING: with --trusted-proxy and no password, every client of the proxy may revoke any lock, and so"
+                            + " may web pages through DNS rebinding. Add --password-file or --access-file");
+        }
         Optional<String> missing = settings.missingBeyondLoopback();
         if (missing.isEmpty() || Arrays.stream(addresses).allMatch(InetAddress::isLoopbackAddress)) {
             return;

@@ -89,6 +89,11 @@ public final class TrustedProxies {
         }
     }
 
+    /** Returns whether no proxy is trusted. */
+    public boolean isEmpty() {
+        return networks.isEmpty();
+    }
+
     private boolean trusts(InetAddress address) {
         return networks.stream().anyMatch(network -> network.test(address));
     }
