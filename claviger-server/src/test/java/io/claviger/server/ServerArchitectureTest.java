@@ -104,6 +104,14 @@ class ServerArchitectureTest {
     }
 
     @Test
+    void theThreeHttpApisDoNotUseEachOther() {
+        slices().matching(ROOT + ".http.(locks|admin|ldlm)")
+                .should()
+                .notDependOnEachOther()
+                .check(SERVER);
+    }
+
+    @Test
     void noRowUsesARowAboveIt() {
         LayeredArchitecture layers = layeredArchitecture()
                 .consideringOnlyDependenciesInLayers()
