@@ -5,9 +5,11 @@ import io.claviger.server.http.node.ClientCertificates;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Call;
 import io.claviger.server.http.route.Refusal;
+import io.claviger.server.security.Backlog;
 import io.claviger.server.security.Guard;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
+import io.claviger.server.security.Places;
 import io.claviger.server.security.RelayedClients;
 import io.claviger.server.security.TrustedProxies;
 import io.javalin.config.RoutesConfig;
@@ -37,6 +39,7 @@ final class RequestFilter {
     private static final String PROVED_BY = "claviger.provedBy";
 
     private final Routes routes;
+    private final Backlog backlog;
     private final TrustedProxies proxies;
     private final Optional<PasswordCheck> password;
     private final CrossSite crossSite;
@@ -45,6 +48,7 @@ final class RequestFilter {
     RequestFilter(Routes routes, Guard guard, TrustedProxies proxies) {
         this.proxies = proxies;
         this.routes = routes;
+        this.backlog = guard.backlog();
         this.password = guard.password();
         this.identities = guard.access().isPresent();
         this.crossSite = new CrossSite(password.isPresent());
@@ -55,13 +59,16 @@ final class RequestFilter {
         javalin.before(RequestFilter::checkPlace);
         javalin.before(this::checkSite);
         javalin.before(this::checkPassword);
+        javalin.before(this::challengeStranger);
     }
 
     private void begin(Context context) {
         Routes.Target target = routes.find(context.path());
         ConnectionMetaData connection = connection(context);
         InetAddress client = forwarded(context).orElseGet(() -> peer(connection));
-        new Call(target.api(), target.access(), client, HttpConnections.placeOf(connection)).attachTo(context);
+        Places.Place place = HttpConnections.placeOf(connection);
+        boolean fits = place != null && place.countFor(new InetSocketAddress(client, 0));
+        new Call(target.api(), target.access(), client, fits ? place : null).attachTo(context);
         target.api().headers().forEach(context::header);
     }
 
@@ -107,12 +114,11 @@ final class RequestFilter {
         String header = context.header("Authorization");
         if (header == null) {
             check.byCertificate(ClientCertificates.of(connection(context)))
-                    .ifPresentOrElse(caller -> accept(context, caller), () -> refuseUnauthorized(context));
+                    .ifPresent(caller -> accept(context, caller));
             return;
         }
         byte[] attempt = Credentials.password(header, identities || isPrivate(context));
         if (attempt == null) {
-            refuseUnauthorized(context);
             return;
         }
         // Once a connection has sent the right password, wrong attempts of other clients do not delay its requests.
@@ -134,10 +140,7 @@ final class RequestFilter {
         switch (judgement.verdict()) {
             case RIGHT -> accept(context, judgement.caller());
             case TOO_MANY -> refuse(context, Refusal.TOO_MANY_ATTEMPTS);
-            case WRONG -> {
-                log.warn("Wrong password from {}", Call.of(context).ip());
-                refuseUnauthorized(context);
-            }
+            case WRONG -> log.warn("Wrong password from {}", Call.of(context).ip());
         }
     }
 
@@ -150,8 +153,14 @@ final class RequestFilter {
         connection(context).setAttribute(PROVED_BY, Call.of(context).client());
     }
 
-    private static void refuseUnauthorized(Context context) {
-        refuse(context.header("WWW-Authenticate", challenge(context)), Refusal.UNAUTHORIZED);
+    /** Refuses each request that needs an identity, and has proved none. */
+    private void challengeStranger(Context context) {
+        Call call = Call.of(context);
+        if (call.access().needsPassword() && !call.isIdentified()) {
+            context.header("WWW-Authenticate", challenge(context));
+            context.future(() -> DiscardedBody.of(Call.jetty(context), backlog)
+                    .thenRun(() -> refuse(context, Refusal.UNAUTHORIZED)));
+        }
     }
 
     /** Many clients send their password only after a challenge (H9). */

@@ -2,6 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.engine.Limits;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
 import java.net.Authenticator;
@@ -9,11 +10,33 @@ import java.net.PasswordAuthentication;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Uses the JDK's client, which sends a password only after a challenge. */
 class ChallengeTest {
     private static final String PASSWORD = "Schlüssel";
+
+    @Test
+    void H9_theChallengeFollowsTheWholeBody_unlessTheClientWaitsOrSendsTooMuch() {
+        Security security = Security.builder().password(PASSWORD).build();
+        String head = "PUT /api/v1/record?key=a HTTP/1.1\r\nHost: a\r\nContent-Length: ";
+        try (RestServer server = RestServer.withConsole(ServerConfig.builder().security(security));
+                RawHttp slow = server.raw()) {
+            slow.send(head + "300001\r\n\r\nx");
+            for (String withoutBody : List.of("5\r\nExpect: 100-continue", "9999999")) {
+                try (RawHttp client = server.raw()) {
+                    assertThat(client.send(head + withoutBody + "\r\n\r\n")
+                                    .reply()
+                                    .status())
+                            .isEqualTo(401);
+                }
+            }
+            assertThat(slow.send("x".repeat(300_000)).reply().head())
+                    .contains("WWW-Authenticate")
+                    .doesNotContain("Connection: close");
+        }
+    }
 
     @Test
     void H9_eachApiAsksForThePassword() throws Exception {
@@ -25,7 +48,7 @@ class ChallengeTest {
         };
         String[][] calls = {
             {"PUT", "/api/v1/" + ApiClient.newRequest(), "{\"name\":\"a\"}"},
-            {"PUT", "/api/v1/record?key=a", "value"},
+            {"PUT", "/api/v1/record?key=a", "x".repeat(Limits.MAX_VALUE_BYTES)},
             {"GET", "/api/v1/locks", ""},
             {"GET", "/metrics", ""}
         };

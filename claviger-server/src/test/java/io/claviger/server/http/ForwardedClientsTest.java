@@ -3,9 +3,11 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ServerConfig;
+import io.claviger.server.security.Places;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TrustedProxies;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Tag;
@@ -61,6 +63,27 @@ class ForwardedClientsTest {
             assertThat(Duration.ofNanos(System.nanoTime() - sent)).isGreaterThanOrEqualTo(Duration.ofMillis(400));
             ApiClient admin = new ApiClient(server.uri(), "Authorization", "Bearer right");
             assertThat(admin.get("events").http().body()).contains("192.0.2.1").doesNotContain("127.0.0.1");
+        }
+    }
+
+    @Test
+    void H8_theConnectionsOfAProxyCountForItsClients() {
+        Security security = Security.builder()
+                .trustedProxies(TrustedProxies.parse("localhost"))
+                .build();
+        List<RawHttp> open = new ArrayList<>();
+        try (RestServer server =
+                RestServer.withConsole(ServerConfig.builder().security(security).maxConnections(100))) {
+            ToIntFunction<String> connect = client -> {
+                open.add(0, server.raw());
+                return status(open.get(0), "GET /api/v1/identity", "Host: localhost", FOR + ": " + client);
+            };
+            for (int i = 0; i < Places.ALWAYS; i++) {
+                assertThat(connect.applyAsInt("192.0.2.1")).isEqualTo(200);
+            }
+            assertThat(connect.applyAsInt("192.0.2.1")).isEqualTo(503);
+            assertThat(connect.applyAsInt("192.0.2.2")).isEqualTo(200);
+            open.forEach(RawHttp::close);
         }
     }
 

@@ -84,6 +84,11 @@ public final class Call {
         return Objects.requireNonNull(caller, "the request has no caller");
     }
 
+    /** Returns whether the request has a caller. */
+    public boolean isIdentified() {
+        return caller != null;
+    }
+
     /** Records the identity that the request has proved. */
     public void identified(Caller proved) {
         caller = proved;

@@ -1,0 +1,53 @@
+package io.claviger.server.http;
+
+import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.security.Backlog;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and drops the body of a request that will be refused. Many clients read no answer before they have sent their whole
+ * body, so they would miss one that closes the connection earlier. {@link HttpLimits#ARRIVAL} limits the time.
+ */
+final class DiscardedBody {
+    private final Request request;
+    private final Backlog.Part part;
+    private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    private long bytes;
+
+    private DiscardedBody(Request request, Backlog backlog) {
+        EndPoint client = request.getConnectionMetaData().getConnection().getEndPoint();
+        Executor threads = request.getContext();
+        this.request = request;
+        this.part = backlog.of(client.getRemoteSocketAddress(), () -> threads.execute(client::close));
+    }
+
+    /** Completes when the body has ended, or is longer than any route allows. Never asks a client for its body. */
+    static CompletableFuture<?> of(Request request, Backlog backlog) {
+        if (request.getHeaders().contains(HttpHeader.EXPECT) || request.getLength() > HttpLimits.MAX_BODY_BYTES) {
+            return CompletableFuture.completedFuture(null);
+        }
+        DiscardedBody body = new DiscardedBody(request, backlog);
+        Request.addCompletionListener(request, failure -> body.part.set(0));
+        body.read();
+        return body.ended;
+    }
+
+    private void read() {
+        for (Content.Chunk chunk = request.read(); chunk != null; chunk = request.read()) {
+            bytes += chunk.remaining();
+            chunk.release();
+            if (chunk.isLast() || Content.Chunk.isFailure(chunk) || bytes > HttpLimits.MAX_BODY_BYTES) {
+                ended.complete(null);
+                return;
+            }
+        }
+        part.set(HttpLimits.UNFINISHED_BYTES);
+        request.demand(this::read);
+    }
+}
