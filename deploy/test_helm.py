@@ -110,6 +110,7 @@ class ChartTest(unittest.TestCase):
         for states, advice in [
             (["does not answer", "leads", "follows"], "First repair: n0"),
             (["leads", "follows, disk full", "follows"], "First repair: n1"),
+            (["leads", "follows", "follows, disk hangs"], "First repair: n2"),
             (["leads"] + 4 * ["follows"], "claviger cluster remove n3"),
         ]:
             result = hook(states)
@@ -122,6 +123,12 @@ class ChartTest(unittest.TestCase):
         self.assertEqual(len(self.check("preStop", [needed + 2 * ["follows"], spare])[1]), 1)
         self.assertEqual(len(self.check("preStop", [["leads", "follows", "does not answer"], spare])[1]), 1)
         self.assertEqual(len(self.check("preStop", [])[1]), 1)
+        for states in (["leads", "follows, disk hangs", "follows"], ["leads", "does not answer", "follows, lags by 9 entries"]):
+            self.assertEqual(len(self.check("preStop", [states, spare])[1]), 2)
+
+    def test_a_node_of_a_cluster_is_asked_for_its_own_readiness(self) -> None:
+        self.assertIn("path: /node/ready", self.render("nodes=3").stdout)
+        self.assertIn("path: /health/serving", self.render("nodes=1").stdout)
 
     def render_access(self, content, option="--set-file=access=file"):
         (self.folder / "file").write_bytes(content)
