@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.LocatorAssertions.HasCountOptions;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -61,6 +62,20 @@ class ClusterConsoleE2eTest extends BrowserTest {
         Locator row = page.locator("tr", new Page.LocatorOptions().setHasText("Follower"))
                 .first();
         assertThat(row).containsText(Pattern.compile("\\d+ entr(y|ies).*\\d\\sm?s.*\\d\\ss"));
+        page.route(
+                "**/api/v1/server?*",
+                route -> route.fulfill(new Route.FulfillOptions()
+                        .setContentType("application/json")
+                        .setBody(route.fetch()
+                                .text()
+                                .replaceFirst(
+                                        "\"follows\",\\s*\"healthy\":\\s*true",
+                                        "\"follows, disk hangs\",\"healthy\":false"))));
+        assertShows(main(), "Node b is not healthy");
+        assertShows(main(), "Follows, disk hangs");
+        shoot("cluster-unhealthy");
+        page.unrouteAll();
+
         leader.close();
         assertShows(main(), "Node a does not answer");
         assertShows(main(), "If another node fails, no lock can be taken until one is back.");
