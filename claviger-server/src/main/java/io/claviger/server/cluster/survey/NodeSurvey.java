@@ -188,9 +188,7 @@ public final class NodeSurvey {
 
     /** Returns the census from the last answers. Never blocks. */
     public Census latest() {
-        boolean hasLeader = !leader().isEmpty();
-        long newest = gauges.newest();
-        Census.Standard standard = new Census.Standard(newest, pace.due(newest, hasLeader), silenceMillis);
+        Census.Standard standard = standard();
         NodeReport own = report(card);
         String peer = own.card().peer();
         Seen self = new Seen(
@@ -207,6 +205,15 @@ public final class NodeSurvey {
                 entries.formerMembers().stream().map(ofMember).toList(),
                 standard,
                 local.differing.get());
+    }
+
+    private Census.Standard standard() {
+        // An index that another thread has overtaken would look like dropped entries.
+        synchronized (pace) {
+            boolean hasLeader = !leader().isEmpty();
+            long newest = gauges.newest();
+            return new Census.Standard(newest, pace.due(newest, hasLeader), silenceMillis);
+        }
     }
 
     private Seen seen(Seen self, String name, ServerAddress address, String peer) {
