@@ -35,7 +35,7 @@ function title({nodes}) {
 
 function Nodes({nodes}) {
   const role = node => node.healthy ? (node.leads ? 'Leader' : 'Follower')
-    : node.answers ? html`<span class="bad" title=${node.state}>${capital(node.state)}</span>`
+    : node.answers ? html`<span class="bad reason">${capital(node.state)}</span>`
     : html`<span class="bad">No response for ${whole(lasting(node.silent_seconds))}</span>`;
   const lag = node => node.leads ? '–' : many(node.lag_entries, 'entry', 'entries');
   const disk = node => node.disk_full ? html`<span class="bad">Full</span>` : node.disk_seconds == null ? '–' : span(node.disk_seconds * 1000);
