@@ -138,6 +138,9 @@ public final class Census {
         if (isFounding() && state != NodeState.SILENT && state != NodeState.IN_OTHER_CLUSTER) {
             return "waits for the first start" + (node.isDiskFull() ? ", disk full" : "");
         }
+        if (node.link().isPresent() && answersLeader(node) && node.reply().isStillLinked()) {
+            return "follows, new connections fail: " + node.reply().silence();
+        }
         String text = switch (state) {
             case SILENT ->
                 state.text()

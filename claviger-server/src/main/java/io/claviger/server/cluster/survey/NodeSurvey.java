@@ -68,6 +68,7 @@ public final class NodeSurvey {
     private final long startedNanos = System.nanoTime();
     private final Map<ServerAddress, Seen.Reply> replies = new ConcurrentHashMap<>();
     private final Map<ServerAddress, CompletableFuture<Void>> questions = new ConcurrentHashMap<>();
+    private final Map<ServerAddress, Long> silentSinceNanos = new ConcurrentHashMap<>();
     private final ScheduledExecutorService watcher =
             Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("claviger-survey-watch", true));
     private volatile Card card;
@@ -225,7 +226,7 @@ public final class NodeSurvey {
                 name,
                 address,
                 peer,
-                replies.getOrDefault(address, Seen.Reply.none(address + " does not answer")),
+                replies.getOrDefault(address, Seen.Reply.none(address + " does not answer", false)),
                 isLinked ? Optional.of(gauges.link(peer)) : Optional.empty());
     }
 
@@ -309,9 +310,27 @@ public final class NodeSurvey {
                 .map(node -> questions.compute(
                         node,
                         (same, open) -> open == null || open.isDone()
-                                ? CompletableFuture.runAsync(() -> replies.put(node, replyOf(node)), THREADS)
+                                ? CompletableFuture.runAsync(() -> note(node, replyOf(node)), THREADS)
                                 : open))
                 .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private void note(ServerAddress node, Seen.Reply reply) {
+        replies.put(node, reply);
+        if (reply.report().isPresent()) {
+            silentSinceNanos.remove(node);
+        } else {
+            silentSinceNanos.putIfAbsent(node, System.nanoTime());
+        }
+    }
+
+    /** Returns whether a member at an address was heard well after its queries began to fail. */
+    private boolean isStillLinked(ServerAddress node) {
+        long now = System.nanoTime();
+        long failingMillis = TimeUnit.NANOSECONDS.toMillis(now - silentSinceNanos.getOrDefault(node, now));
+        return entries.members().stream()
+                .filter(member -> member.address().equals(node))
+                .anyMatch(member -> gauges.link(member.peer()).silentMillis() + WATCH_MILLIS < failingMillis);
     }
 
     private Seen.Reply replyOf(ServerAddress node) {
@@ -328,7 +347,7 @@ public final class NodeSurvey {
                         report, mayOmitThisNode ? queries.ask(node, NodeState.QUERY, peer) : report.standing(peer));
             }
         } catch (IOException silent) {
-            return Seen.Reply.none(String.valueOf(silent.getMessage()));
+            return Seen.Reply.none(String.valueOf(silent.getMessage()), isStillLinked(node));
         }
     }
 }

@@ -18,14 +18,15 @@ record Seen(String name, ServerAddress address, String peer, Reply reply, Option
      * @param report empty if none came
      * @param standing see {@link NodeReport#standing}
      * @param silence why no answer came, beginning with the address
+     * @param isStillLinked whether the calls of Raft, which have an older connection, go on although the queries fail
      */
-    record Reply(Optional<NodeReport> report, NodeState standing, String silence) {
+    record Reply(Optional<NodeReport> report, NodeState standing, String silence, boolean isStillLinked) {
         static Reply of(NodeReport report, NodeState standing) {
-            return new Reply(Optional.of(report), standing, "");
+            return new Reply(Optional.of(report), standing, "", false);
         }
 
-        static Reply none(String silence) {
-            return new Reply(Optional.empty(), NodeState.SILENT, silence);
+        static Reply none(String silence, boolean isStillLinked) {
+            return new Reply(Optional.empty(), NodeState.SILENT, silence, isStillLinked);
         }
     }
 

@@ -31,7 +31,7 @@ class CensusTest {
     }
 
     private static Seen silent(String name) {
-        return seen(name, Seen.Reply.none(name + ":1 does not answer"));
+        return seen(name, Seen.Reply.none(name + ":1 does not answer", false));
     }
 
     private static Seen node(String name, String group, String leader, boolean diskFull, NodeReport.Details details) {
@@ -240,5 +240,18 @@ class CensusTest {
         assertThat(of(member("a", "b-1"), member("b", "b-1"), member("c", "b-1"))
                         .outage())
                 .startsWith("no leader: node a cannot reach this port of the leader b");
+    }
+
+    @Test
+    void L11_aFollowerThatAcceptsNoNewConnectionIsShownWithTheCause() {
+        Seen.Reply refused = Seen.Reply.none("bad certificate", true);
+        Census census = of(
+                member("a", "a-1"),
+                linked(seen("b", refused), 100, 100, false),
+                linked(seen("c", refused), 9_000, 100, false));
+        assertThat(census.rows())
+                .extracting(Response.Node::state)
+                .containsExactly("leads", "follows, new connections fail: bad certificate", "does not answer");
+        assertThat(census.spare()).isEqualTo(-1);
     }
 }
