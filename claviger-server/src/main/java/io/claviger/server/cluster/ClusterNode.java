@@ -360,7 +360,12 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         String leader = survey.leader();
         if (leader.isEmpty()) {
             if (!followed.isEmpty()) {
-                log.warn("This node does not hear from the leader");
+                // The election may be a planned one. If it fails, the survey warns.
+                if (entries.leader().isEmpty()) {
+                    log.info("This node waits for a new leader");
+                } else {
+                    log.warn("This node does not hear from the leader");
+                }
                 followed = "";
                 roles.follow("");
             }
