@@ -58,6 +58,11 @@ class RelayedIdentitiesE2eTest {
         assertThat(ops.send("PUT", request, lock, "Content-Type", Answer.JSON).statusCode())
                 .isEqualTo(200);
         checkRoles(billing, ops);
+        RestClient writer = new RestClient(follower, pki.client(pki.issue("billing")))
+                .authorization("Bearer " + AccessServer.password("ops"));
+        assertThat(writer.send("PUT", "/api/v1/record?key=k", "v").statusCode())
+                .as("the first call of a connection")
+                .isEqualTo(204);
         RestClient stranger = new RestClient(follower, pki.client(foreign.issue("billing")));
         assertThat(stranger.send("GET", "/health/live", "").statusCode()).isEqualTo(200);
         assertThat(stranger.send("GET", "/api/v1/identity", "").statusCode())

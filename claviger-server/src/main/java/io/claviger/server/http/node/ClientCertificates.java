@@ -12,6 +12,7 @@ import java.security.cert.CertificateFactory;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.ConnectionMetaData;
@@ -88,8 +89,21 @@ public final class ClientCertificates extends Handler.Wrapper {
                 callback.failed(new EofException(refused));
                 return true;
             }
+            return super.handle(withoutHeader(request), response, callback);
         }
         return super.handle(request, response, callback);
+    }
+
+    /** Routes refuse the headers of Claviger that they do not know, and must not see the key. */
+    private static Request withoutHeader(Request request) {
+        HttpFields headers =
+                HttpFields.build(request.getHeaders()).remove(HEADER).asImmutable();
+        return new Request.Wrapper(request) {
+            @Override
+            public HttpFields getHeaders() {
+                return headers;
+            }
+        };
     }
 
     private Chain verify(String header) throws CertificateException {
