@@ -70,6 +70,7 @@ final class Passing extends ChannelInboundHandlerAdapter {
         CompletableFuture<Channel> result = new CompletableFuture<>();
         Transport.connector(loop)
                 .option(ChannelOption.AUTO_READ, false)
+                .option(ChannelOption.AUTO_CLOSE, false)
                 .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
@@ -112,7 +113,8 @@ final class Passing extends ChannelInboundHandlerAdapter {
             return;
         }
         target.writeAndFlush(bytes).addListener(written -> {
-            if (written.isSuccess()) {
+            // A server that refuses a long request closes early. The end of its answer then ends both connections.
+            if (written.isSuccess() || (target.isActive() && !target.config().isAutoClose())) {
                 readOn();
             } else {
                 self.close();
