@@ -1,5 +1,6 @@
 package io.claviger.server;
 
+import io.claviger.ServerAddress;
 import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.cluster.ClusterNode;
 import io.claviger.server.cluster.port.Member;
@@ -96,6 +97,9 @@ final class ClusterService implements Service, ClusterNode.Roles {
         } catch (BadSecurityFileException bad) {
             throw new ServerStartException(ServerStartException.Reason.BAD_FILE, String.valueOf(bad.getMessage()), bad);
         }
+        List<String> hosts =
+                cluster.members().values().stream().map(ServerAddress::host).toList();
+        nodeGuard.tls().ifPresent(tls -> tls.checkFor(cluster.address().host(), hosts));
         PortList.Calls calls = calls(nodeGuard);
         bind("text", config.text(), () -> Transport.bootstrap(loops), false);
         bind("gRPC", config.grpc(), () -> Transport.bootstrap(loops), false);

@@ -80,6 +80,8 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         OURS.forEach(ours -> context.getLogger(ours).setLevel(level));
         // An operator wants to know which node is the leader, and since when.
         context.getLogger("io.claviger.server.cluster").setLevel(Level.INFO);
+        // A change of the nodes' CA has several steps, and each must have taken effect before the next.
+        context.getLogger("io.claviger.server.security.NodeTls").setLevel(Level.INFO);
         // JRaft repeats its warnings for as long as a node is away. The cluster's own logger reports that.
         context.getLogger("com.alipay").setLevel(Level.ERROR);
         // This logger warns of invalid host names in requests. The server answers them with status 400.

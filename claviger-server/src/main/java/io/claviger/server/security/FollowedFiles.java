@@ -1,6 +1,8 @@
 package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,7 +19,7 @@ final class FollowedFiles<T> {
     private final Consumer<T> reloaded;
     private final Logger log;
     private volatile T current;
-    private Condition condition = () -> {};
+    private final List<Condition> conditions = new ArrayList<>();
 
     /** The result of the last check: the content of the files, or the error message. */
     private Object seen;
@@ -30,9 +32,9 @@ final class FollowedFiles<T> {
         T parse(TlsFiles files, TlsFiles.Content content) throws BadSecurityFileException;
     }
 
-    /** A rule that involves other files too. */
+    /** A rule that involves other files or the time, so that it may hold later. */
     interface Condition {
-        void check() throws BadSecurityFileException;
+        void check(TlsFiles.Content changed) throws BadSecurityFileException;
     }
 
     /** @throws BadSecurityFileException if the files cannot be used */
@@ -53,7 +55,7 @@ final class FollowedFiles<T> {
 
     /** Uses changed files only while the condition holds. */
     synchronized void require(Condition required) {
-        condition = required;
+        conditions.add(required);
     }
 
     /** Checks the files for changes. Never throws, because a scheduler would then stop the calls. */
@@ -84,7 +86,9 @@ final class FollowedFiles<T> {
         try {
             TlsFiles.Content content = files.read();
             if (!content.equals(decided)) {
-                condition.check();
+                for (Condition condition : conditions) {
+                    condition.check(content);
+                }
             }
             return content;
         } catch (BadSecurityFileException bad) {

@@ -42,8 +42,8 @@ public final class NodeGuard {
         this.isVerifiable =
                 files == null || ofNodes == null || files.certificate().equals(ofNodes.names.certificate());
         if (ofClients != null && ofNodes != null) {
-            ofClients.files.require(() -> NodeAuthority.check(security, authority));
-            ofNodes.files.require(() -> NodeAuthority.check(security, authority));
+            ofClients.files.require(changed -> NodeAuthority.check(security, authority));
+            ofNodes.files.require(changed -> NodeAuthority.check(security, authority));
         }
         warning.ifPresent(log::warn);
     }

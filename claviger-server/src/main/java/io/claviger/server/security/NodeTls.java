@@ -2,14 +2,19 @@ package io.claviger.server.security;
 
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.Optional;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +24,7 @@ import org.slf4j.LoggerFactory;
  * changes of the files, and existing ones continue. Thread-safe.
  */
 public final class NodeTls {
+    private static final int HANDSHAKE_BYTES = 128 * 1024;
     private static final Logger log = LoggerFactory.getLogger(NodeTls.class);
 
     final TlsFiles names;
@@ -78,6 +84,53 @@ public final class NodeTls {
                 .sslProvider(SslProvider.JDK)
                 .protocols(TlsContexts.PROTOCOLS)
                 .build();
+    }
+
+    /** Warns unless the certificate is valid for all nodes. From now on, files that work are not replaced by files that do not. */
+    public void checkFor(String ownHost, Collection<String> allHosts) {
+        allHosts.stream()
+                .distinct()
+                .flatMap(host -> refusal(files.current(), host).stream())
+                .findFirst()
+                .ifPresent(problem -> log.warn("TLS certificate file {}: {}", names.certificate(), problem));
+        files.require(changed -> {
+            Optional<String> problem = refusal(parse(names, changed), ownHost);
+            if (problem.isPresent() && refusal(files.current(), ownHost).isEmpty()) {
+                throw new BadSecurityFileException(TlsFiles.CERTIFICATE, names.certificate(), problem.get());
+            }
+        });
+    }
+
+    /** Makes a handshake between two nodes with the same files, in memory. Returns why it fails. */
+    private static Optional<String> refusal(Contexts contexts, String host) {
+        // Without a port, no earlier session is resumed.
+        SSLEngine client = contexts.connect().newEngine(ByteBufAllocator.DEFAULT, host, -1);
+        SSLEngine server = contexts.accept().newEngine(ByteBufAllocator.DEFAULT);
+        ByteBuffer toServer = ByteBuffer.allocate(HANDSHAKE_BYTES);
+        ByteBuffer toClient = ByteBuffer.allocate(HANDSHAKE_BYTES);
+        try {
+            boolean hasMoved = true;
+            while (hasMoved) {
+                hasMoved = step(client, toClient, toServer);
+                hasMoved |= step(server, toServer, toClient);
+            }
+            return Optional.empty();
+        } catch (SSLException refused) {
+            return Optional.of("a node at " + host + " would be refused, because " + TlsFailures.explain(refused));
+        }
+    }
+
+    /** Returns false if one side of a handshake has nothing to do. */
+    private static boolean step(SSLEngine side, ByteBuffer in, ByteBuffer out) throws SSLException {
+        Runnable task = side.getDelegatedTask();
+        if (task != null) {
+            task.run();
+        }
+        int bytes = side.wrap(ByteBuffer.allocate(0), out).bytesProduced();
+        bytes += side.unwrap(in.flip(), ByteBuffer.allocate(side.getSession().getApplicationBufferSize()))
+                .bytesConsumed();
+        in.compact();
+        return task != null || bytes > 0;
     }
 
     /** Returns the context for a connection that another node opens. */

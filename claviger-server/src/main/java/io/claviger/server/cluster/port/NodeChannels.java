@@ -6,6 +6,7 @@ import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
 import io.claviger.server.security.NodeTls;
 import io.claviger.server.security.RareMessage;
+import io.claviger.server.security.TlsFailures;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -24,6 +25,7 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.codec.LengthFieldPrepender;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -188,6 +190,21 @@ final class NodeChannels {
             }
         });
         return connected;
+    }
+
+    /** Completes when the TLS handshake of a connection has succeeded, if it has one. */
+    static CompletableFuture<Channel> secured(Channel channel) {
+        SslHandler security = channel.pipeline().get(SslHandler.class);
+        CompletableFuture<Channel> result = new CompletableFuture<>();
+        Future<?> handshake = security == null ? channel.newSucceededFuture() : security.handshakeFuture();
+        handshake.addListener(ended -> {
+            if (ended.isSuccess()) {
+                result.complete(channel);
+            } else {
+                result.completeExceptionally(ended.cause());
+            }
+        });
+        return result;
     }
 
     /** Lets another handler take the plain bytes of a connection. */

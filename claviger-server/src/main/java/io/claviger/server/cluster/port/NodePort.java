@@ -116,8 +116,14 @@ public final class NodePort {
     /** Opens a connection for plain bytes to a node. It reads only on demand, and each direction can end alone. */
     public CompletableFuture<Channel> openStream(
             ServerAddress node, String name, Function<Channel, ChannelHandler> handlers) {
-        ChannelHandler none = new ChannelInboundHandlerAdapter();
+        ChannelHandler none = new ChannelInboundHandlerAdapter() {
+            @Override
+            public void exceptionCaught(ChannelHandlerContext ctx, Throwable lost) {
+                channels.ended(ctx.channel(), lost);
+            }
+        };
         return channels.connect(node, none)
+                .thenCompose(NodeChannels::secured)
                 .thenApplyAsync(
                         channel -> {
                             NodeChannels.write(channel, NodeChannels.STREAM, name.getBytes(UTF_8));

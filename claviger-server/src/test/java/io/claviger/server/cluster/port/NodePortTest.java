@@ -8,6 +8,7 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.security.NodeTls;
 import io.claviger.testkit.FreePorts;
+import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -25,6 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -209,6 +212,40 @@ class NodePortTest {
         followed.look();
         followed.look();
         assertThat(renewed.ask(address, "card", 30)).isEqualTo("answer to card");
+    }
+
+    @Test
+    @Tag("full")
+    void L15_aNodeKeepsItsCertificateIfTheOthersWouldRefuseTheNewOne() throws Exception {
+        X509Bundle authority = certificate("ca").setIsCertificateAuthority(true).buildSelfSigned();
+        CertificateBuilder good = certificate("node").addSanDnsName("localhost");
+        X509Bundle first = good.buildIssuedBy(authority);
+        NodeTls tls = NodeTls.of(
+                file("pem", first.getCertificatePEM()),
+                file("key", first.getPrivateKeyPEM()),
+                file("ca", authority.getCertificatePEM()));
+        tls.checkFor("localhost", List.of("localhost"));
+        Instant now = Instant.now();
+        assertThat(takes(tls, good.copy().addExtendedKeyUsageServerAuth().buildIssuedBy(authority)))
+                .isFalse();
+        assertThat(takes(tls, good.copy().notAfter(now.minusSeconds(60)).buildIssuedBy(authority)))
+                .isFalse();
+        assertThat(takes(tls, good.copy().notBefore(now.plusSeconds(3_600)).buildIssuedBy(authority)))
+                .isFalse();
+        assertThat(takes(tls, certificate("node").addSanDnsName("other").buildIssuedBy(authority)))
+                .isFalse();
+        assertThat(takes(tls, good.copy().setIsCertificateAuthority(true).buildSelfSigned()))
+                .isFalse();
+        assertThat(takes(tls, good.buildIssuedBy(authority))).isTrue();
+    }
+
+    private boolean takes(NodeTls tls, X509Bundle next) throws IOException {
+        SslContext before = tls.accept();
+        file("pem", next.getCertificatePEM());
+        file("key", next.getPrivateKeyPEM());
+        tls.look();
+        tls.look();
+        return !before.equals(tls.accept());
     }
 
     @Test

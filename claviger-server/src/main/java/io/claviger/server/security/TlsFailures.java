@@ -1,4 +1,4 @@
-package io.claviger.server.cluster.port;
+package io.claviger.server.security;
 
 import io.netty.handler.ssl.NotSslRecordException;
 import java.security.cert.CertPathBuilderException;
@@ -10,10 +10,11 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates a failed handshake with another node into its cause and remedy. */
-final class TlsFailures {
+public final class TlsFailures {
     private TlsFailures() {}
 
-    static String explain(SSLException failure) {
+    /** Returns words that follow the name of the other node. */
+    public static String explain(SSLException failure) {
         String message = String.valueOf(failure.getMessage());
         if (has(failure, CertificateExpiredException.class)) {
             return "its certificate has expired. Renew it, for example with: claviger certs renew";
@@ -28,6 +29,9 @@ final class TlsFailures {
             return "it does not use TLS. Start all nodes with --node-ca";
         }
         // Java has no types for the other causes.
+        if (message.contains("Extended key usage")) {
+            return "its certificate needs the extended key usages serverAuth and clientAuth";
+        }
         if (has(failure, CertificateException.class)
                 && message.matches("(.* )?No (subject alternative|name matching).*")) {
             return "its certificate does not name its host. Issue one for all hosts, for example with: claviger certs renew HOST...";
