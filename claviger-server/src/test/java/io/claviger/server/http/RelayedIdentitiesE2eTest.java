@@ -10,6 +10,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TestPki;
+import io.claviger.server.security.TrustedProxies;
 import io.claviger.testkit.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -55,7 +56,8 @@ class RelayedIdentitiesE2eTest {
         await(ops, "/api/v1/server", 200, "\"leads\":true");
         String request = "/api/v1/requests/a-request-of-the-test";
         String lock = "{\"name\":\"secret-a\",\"ttl_seconds\":600}";
-        assertThat(ops.send("PUT", request, lock, "Content-Type", Answer.JSON).statusCode())
+        assertThat(ops.send("PUT", request, lock, "Content-Type", Answer.JSON, "X-Forwarded-For", "192.0.2.7")
+                        .statusCode())
                 .isEqualTo(200);
         checkRoles(billing, ops);
         RestClient writer = new RestClient(follower, pki.client(pki.issue("billing")))
@@ -86,13 +88,13 @@ class RelayedIdentitiesE2eTest {
     }
 
     private static void checkRoles(RestClient billing, RestClient ops) {
-        assertThat(ops.send("GET", "/api/v1/locks", "").body()).contains("secret-a");
+        assertThat(ops.send("GET", "/api/v1/locks", "").body()).contains("secret-a", "HTTP client at 192.0.2.7");
         assertThat(billing.send("GET", "/api/v1/locks", "").body())
                 .contains("\"total\":0")
                 .doesNotContain("secret-");
         String[] ofProxies = {"X-Forwarded-User", "ops", "X-Forwarded-Client-Cert", "DNS=ops", "Forwarded", "for=ops"};
         assertThat(billing.send("GET", "/metrics", "", ofProxies).body()).contains("billing may not read the metrics");
-        assertThat(billing.send("GET", "/api/v1/identity", "", "Authorization", "Bearer wrong")
+        assertThat(billing.send("PUT", "/api/v1/record?key=a", "x".repeat(300_000), "Authorization", "Bearer wrong")
                         .statusCode())
                 .as("a wrong password does not fall through to the certificate")
                 .isEqualTo(401);
@@ -112,6 +114,7 @@ class RelayedIdentitiesE2eTest {
             nodes.add(new AccessServer(
                     own,
                     Security.builder()
+                            .trustedProxies(TrustedProxies.parse("localhost"))
                             .tls(pki.certificate(), pki.key())
                             .clientCa(name.equals("c") ? clientCaOfC : pki.authority()),
                     config -> config.grpcPort(ServerConfig.OFF)
