@@ -70,19 +70,19 @@ def stress(kind, place):
     return '%d locks' % locked
 
 
-@functools.lru_cache(maxsize=1)
-def schemathesis(work):
-    folder = os.path.join(work, 'venv-schemathesis')
+def install(work, package):
+    """Returns the folder with the programs of a package, in an environment of its own."""
+    folder = os.path.join(work, 'venv-' + package.split('==')[0])
     if not os.path.exists(folder + '/.complete'):
         shutil.rmtree(folder, ignore_errors=True)
         for command in ([sys.executable, '-m', 'venv', folder],
-                        [folder + '/bin/pip', 'install', '-q', '--disable-pip-version-check', SCHEMATHESIS]):
+                        [folder + '/bin/pip', 'install', '-q', '--disable-pip-version-check', package]):
             ran = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
             if ran.returncode != 0:
-                raise Skip('%s: %s' % (SCHEMATHESIS, (ran.stderr.strip().splitlines() or ['failed'])[-1]))
+                raise Skip('%s: %s' % (package, (ran.stderr.strip().splitlines() or ['failed'])[-1]))
         with open(folder + '/.complete', 'w', encoding='ascii'):
             pass
-    return folder + '/bin/schemathesis'
+    return folder + '/bin'
 
 
 def description(server):
@@ -125,7 +125,8 @@ def run_schemathesis(place, server, folder, options):
     with open(folder + '/hooks.py', 'w', encoding='ascii') as hooks:
         hooks.write(HOOKS)
     tool = subprocess.run(
-        [schemathesis(place.work), 'run', 'http://127.0.0.1:%d/openapi.json' % server.http, '--checks', 'all',
+        [install(place.work, SCHEMATHESIS) + '/schemathesis', 'run',
+         'http://127.0.0.1:%d/openapi.json' % server.http, '--checks', 'all',
          '--generation-deterministic', '--phases', 'examples,coverage,fuzzing', '--no-color',
          *options], capture_output=True, text=True, timeout=420, check=False, cwd=folder,
         env={**os.environ, 'SCHEMATHESIS_HOOKS': 'hooks'})

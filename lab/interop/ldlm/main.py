@@ -7,6 +7,7 @@ import acceptance
 import client_cases
 import comparison
 import foreign_tools
+import generated_cases
 import java_cases
 import ldlm_lock_cases
 import published
@@ -16,7 +17,7 @@ from cases import CASES, Report
 from place import Place
 
 GROUPS = (wire_cases, rest_cases, comparison, ldlm_lock_cases, published, client_cases, java_cases,
-          acceptance, foreign_tools)
+          acceptance, foreign_tools, generated_cases)
 assert all(GROUPS)  # Importing them has registered their cases.
 
 
