@@ -10,6 +10,7 @@ import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.client.RemoteAdmin.Session;
 import io.claviger.internal.DerivedNames;
+import io.claviger.internal.SessionIds;
 import java.util.List;
 import java.util.Optional;
 
@@ -89,7 +90,7 @@ final class AdminJson {
 
     static JsonObject session(Session session) {
         JsonObject json = new JsonObject();
-        json.addProperty("id", id(session.id()));
+        json.addProperty("id", SessionIds.text(session.id()));
         json.addProperty("label", session.label());
         json.addProperty("kind", kind(session));
         json.addProperty("attachment", session.attachment());
@@ -139,11 +140,6 @@ final class AdminJson {
         return json;
     }
 
-    /** Returns the id of a session as hexadecimal text, because JSON numbers are exact up to 53 bits only. */
-    static String id(long session) {
-        return String.format("%016x", session);
-    }
-
     static String kind(Session session) {
         return session.connectionBound() ? "connection" : "native";
     }
@@ -162,7 +158,7 @@ final class AdminJson {
 
     private static void addClaim(JsonObject json, Claim claim) {
         json.addProperty("label", claim.label());
-        json.addProperty("session", claim.parked() || claim.kept() ? null : id(claim.session()));
+        json.addProperty("session", claim.parked() || claim.kept() ? null : SessionIds.text(claim.session()));
         json.addProperty("actor", claim.actor().orElse(null));
         json.addProperty("permits", claim.permits());
     }

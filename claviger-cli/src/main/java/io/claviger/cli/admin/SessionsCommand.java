@@ -12,6 +12,7 @@ import io.claviger.cli.output.Table.Align;
 import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Session;
+import io.claviger.internal.SessionIds;
 import java.util.List;
 
 /** {@code claviger sessions}: lists the sessions of clients that are connected or may reconnect. */
@@ -57,7 +58,7 @@ public final class SessionsCommand extends AdminCommand {
 
     private static List<String> row(Session session) {
         return List.of(
-                AdminJson.id(session.id()),
+                SessionIds.text(session.id()),
                 session.label(),
                 AdminJson.kind(session),
                 LockWords.age(session.age()),

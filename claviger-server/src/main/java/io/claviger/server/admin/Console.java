@@ -7,6 +7,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
 import io.claviger.engine.SessionView;
+import io.claviger.internal.SessionIds;
 import io.claviger.once.JobMetric;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
@@ -312,7 +313,9 @@ public final class Console {
     public CompletionStage<Object> sessions(
             Caller caller, String text, boolean onlyWaiting, int page, Executor threads) {
         require(caller, Need.SEE_SERVER, "list the sessions");
-        Predicate<SessionView> wanted = matches(text, SessionView::label);
+        OptionalLong id = SessionIds.parse(text);
+        Predicate<SessionView> wanted =
+                matches(text, SessionView::label).or(session -> id.equals(OptionalLong.of(session.id())));
         return allSessions
                 .search(
                         all -> {

@@ -1,11 +1,11 @@
 package io.claviger.server.ldlm;
 
 import io.claviger.engine.Event;
+import io.claviger.internal.SessionIds;
 import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.access.Caller;
-import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -109,8 +109,7 @@ final class SessionLog {
             return event;
         }
         String who = label.startsWith(CLIENT) ? label.substring(CLIENT.length()) : label;
-        event = event.addKeyValue("session_id", String.format(Locale.ROOT, "%016x", session))
-                .addKeyValue("remote_address", who);
+        event = event.addKeyValue("session_id", SessionIds.text(session)).addKeyValue("remote_address", who);
         return caller.isNamed() ? event.addKeyValue("identity", caller.name()) : event;
     }
 }

@@ -18,6 +18,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -336,6 +337,28 @@ class AdminApiE2eTest {
             raw.send(request + " HTTP/1.1\r\nHost: " + host + "\r\n" + originLine + "Content-Length: 0\r\n\r\n");
             assertThat(raw.reply().status()).isEqualTo(status);
         }
+    }
+
+    @Test
+    void theIdOfASessionHas16Digits_andIsFoundWithoutItsLeadingZerosToo() {
+        // The id of a session follows from the id of its request.
+        for (int i = 10; i < 58; i++) {
+            new ApiClient(server.uri())
+                    .put("requests/request-of-the-app-" + i, "{'name':'a','capacity':99,'ttl_seconds':900}");
+        }
+        List<String> ids = sessionIds("");
+        assertThat(ids).hasSize(48).allMatch(id -> id.matches("[0-9a-f]{16}"));
+        String padded = Collections.min(ids);
+        assertThat(padded).startsWith("0");
+        assertThat(get("/api/v1/lock?name=a").toString()).contains(padded);
+        assertThat(sessionIds(padded)).containsExactly(padded);
+        assertThat(sessionIds(padded.replaceFirst("0+", ""))).containsExactly(padded);
+    }
+
+    private List<String> sessionIds(String search) {
+        return get("/api/v1/sessions?q=" + search).getAsJsonArray("sessions").asList().stream()
+                .map(session -> session.getAsJsonObject().get("id").getAsString())
+                .toList();
     }
 
     @Test
