@@ -23,6 +23,7 @@ nav:
       - HTTP: http.md
       - Fencing: fencing.md
       - Records: records.md
+      - Watches: watches.md
       - PostgreSQL: postgresql.md
       - DynamoDB: dynamodb.md
   - Operate:

@@ -81,7 +81,7 @@ final class BackendClient implements LockClient {
     @Override
     public KeyValueStore keyValues() {
         require(Capability.KEY_VALUE);
-        return new BackendKeyValues(backend.keyValues(), backend.executor());
+        return new BackendKeyValues(backend);
     }
 
     @Override

@@ -7,13 +7,17 @@ import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.ReadConsistency;
+import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LimitedLease;
+import io.claviger.spi.LockBackend;
 import io.claviger.spi.PutRequest;
+import io.claviger.spi.WatchRequest;
 import io.claviger.spi.WriteGuard;
+import io.claviger.watch.FeedWatch;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -26,17 +30,19 @@ import java.util.function.Consumer;
  * blocking and an asynchronous form.
  */
 final class BackendKeyValues implements KeyValueStore {
+    private final LockBackend client;
     private final KeyValueBackend backend;
     private final Executor executor;
     private final Optional<WriteGuard> guard;
 
-    BackendKeyValues(KeyValueBackend backend, Executor executor) {
-        this(backend, executor, Optional.empty());
+    BackendKeyValues(LockBackend client) {
+        this(client, Optional.empty());
     }
 
-    private BackendKeyValues(KeyValueBackend backend, Executor executor, Optional<WriteGuard> guard) {
-        this.backend = backend;
-        this.executor = executor;
+    private BackendKeyValues(LockBackend client, Optional<WriteGuard> guard) {
+        this.client = client;
+        this.backend = client.keyValues();
+        this.executor = client.executor();
         this.guard = guard;
     }
 
@@ -143,6 +149,16 @@ final class BackendKeyValues implements KeyValueStore {
         return end;
     }
 
+    @Override
+    public Watch watch(String key, Consumer<? super RecordChange> listener) {
+        return FeedWatch.start(client.watchRecords(new WatchRequest(key(key), false)), executor, listener);
+    }
+
+    @Override
+    public Watch watchPrefix(String prefix, Consumer<? super RecordChange> listener) {
+        return FeedWatch.start(client.watchRecords(new WatchRequest(prefix(prefix), true)), executor, listener);
+    }
+
     /**
      * Reads one page, passes its records to the action, and then reads the next page. The action runs on the executor.
      */
@@ -174,8 +190,7 @@ final class BackendKeyValues implements KeyValueStore {
     @Override
     public KeyValueStore ifHolding(Lease lease) {
         return new BackendKeyValues(
-                backend,
-                executor,
+                client,
                 Optional.of(
                         new WriteGuard.OfLease(ReportingLease.unwrap(LimitedLease.unwrap(PoolLease.unwrap(lease))))));
     }
@@ -183,7 +198,7 @@ final class BackendKeyValues implements KeyValueStore {
     @Override
     public KeyValueStore ifHolding(String name, FencingToken token) {
         WriteGuard condition = new WriteGuard.OfToken(BackendClient.checked(name), token);
-        return new BackendKeyValues(backend, executor, Optional.of(condition));
+        return new BackendKeyValues(client, Optional.of(condition));
     }
 
     private <T> CompletableFuture<T> handOver(CompletableFuture<T> source) {

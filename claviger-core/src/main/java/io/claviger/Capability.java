@@ -20,5 +20,7 @@ public enum Capability {
     /** A request fails with a {@link DeadlockException} if its actor would wait in a cycle of actors forever. */
     DEADLOCK_DETECTION,
     /** The client has a {@link KeyValueStore}. */
-    KEY_VALUE
+    KEY_VALUE,
+    /** A {@link Watch} gets each change at once. Without this feature it polls, and gets only snapshots. */
+    PUSHED_CHANGES
 }

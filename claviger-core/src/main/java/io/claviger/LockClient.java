@@ -8,12 +8,15 @@ import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockedRun;
+import io.claviger.spi.WatchRequest;
+import io.claviger.watch.FeedWatch;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * A client for distributed locks, and the entry point of this library. Closing it releases all its locks.
@@ -249,6 +252,28 @@ public interface LockClient extends AutoCloseable {
 
     /** Like {@link #holders}, without blocking. The future fails with the exceptions of {@code holders}. */
     CompletableFuture<List<Holder>> holdersAsync(String name);
+
+    /**
+     * Calls a listener with the holders of a name, and then with each change of them. Returns at once; see {@link Watch}.
+     *
+     * @throws IllegalArgumentException if the name is empty, too long or not well-formed
+     */
+    default Watch watch(String name, Consumer<? super LockChange> listener) {
+        WatchRequest request = new WatchRequest(BackendClient.checked(name), false);
+        return FeedWatch.start(backend().watchLocks(request), backend().executor(), listener);
+    }
+
+    /**
+     * Like {@link #watch}, for all locks whose names start with a prefix, and that the client's identity may see. A server allows 64
+     * such watches. On DynamoDB, each poll scans the table.
+     *
+     * @param prefix empty for all locks
+     * @throws IllegalArgumentException if the prefix is too long or not well-formed
+     */
+    default Watch watchPrefix(String prefix, Consumer<? super LockChange> listener) {
+        WatchRequest request = new WatchRequest(prefix.isEmpty() ? prefix : BackendClient.checked(prefix), true);
+        return FeedWatch.start(backend().watchLocks(request), backend().executor(), listener);
+    }
 
     /**
      * Returns the key-value store of this client.

@@ -1,11 +1,15 @@
 package io.claviger;
 
+import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
+import io.claviger.spi.WatchRequest;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +73,21 @@ final class ReportingBackend implements LockBackend {
     @Override
     public CompletableFuture<List<Holder>> holders(String name) {
         return backend.holders(name);
+    }
+
+    @Override
+    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
+        return backend.holdersByPrefix(prefix, enough);
+    }
+
+    @Override
+    public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
+        return backend.watchLocks(request);
+    }
+
+    @Override
+    public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
+        return backend.watchRecords(request);
     }
 
     @Override

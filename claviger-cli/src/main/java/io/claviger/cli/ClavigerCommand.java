@@ -37,6 +37,7 @@ import io.claviger.cli.serve.RestoreCommand;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.cli.table.TableCommand;
 import io.claviger.cli.top.TopCommand;
+import io.claviger.cli.watch.WatchCommand;
 import io.claviger.wire.Version;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
@@ -89,6 +90,7 @@ final class ClavigerCommand extends GroupCommand {
                             Map.entry("why", WhyCommand.class),
                             Map.entry("show", ShowCommand.class),
                             Map.entry("history", HistoryCommand.class),
+                            Map.entry("watch", WatchCommand.class),
                             Map.entry("sessions", SessionsCommand.class),
                             Map.entry("top", TopCommand.class),
                             Map.entry("unlock", UnlockCommand.class))),

@@ -42,6 +42,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
     private final Reconnection reconnection;
     private final Heartbeats heartbeats;
     private final Pings pings;
+    private final RemoteWatches watches;
     private final Verification verification = new Verification();
     private final Runnable flushTask = this::flush;
     private final long ttlNanos;
@@ -68,6 +69,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         this.connector = connector;
         this.listener = listener;
         this.ttlNanos = settings.sessionTtl().toNanos();
+        this.watches = new RemoteWatches(connector, this::tellOfWatch);
         Timers timers = new Timers();
         this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
         this.pings = new Pings(settings, time, connector::execute, listener, timers);
@@ -78,6 +80,10 @@ final class ClientSession implements Outbox, Reconnection.Target {
     /** Opens the first session. If that fails, the future has the exception for the user. */
     CompletableFuture<Void> open() {
         return reconnection.open();
+    }
+
+    RemoteWatches watches() {
+        return watches;
     }
 
     Heartbeats heartbeats() {
@@ -126,6 +132,16 @@ final class ClientSession implements Outbox, Reconnection.Target {
     @Override
     public void heartbeat() {
         tell(SendQueue.HEARTBEAT);
+    }
+
+    /** An older server refuses a client that sends an unknown request, so this needs the level of the current connection. */
+    private void tellOfWatch(Request request) {
+        synchronized (this) {
+            if (!attached || !watches.arePushed()) {
+                return;
+            }
+        }
+        tell(request);
     }
 
     /** Adds a request without a number to the next frame. Does nothing without a connection. */
@@ -322,8 +338,10 @@ final class ClientSession implements Outbox, Reconnection.Target {
             notice(told.event(), before);
         } else if (response instanceof Response.Opened opened) {
             opened(opened);
-        } else if (response instanceof Response.Accepted) {
-            attachedAgain();
+        } else if (response instanceof Response.Accepted accepted) {
+            attachedAgain(accepted.level());
+        } else if (response instanceof Response.OfWatch answer) {
+            watches.answered(answer);
         } else if (response instanceof Response.HeartbeatApplied heartbeat) {
             confirmed(heartbeat.clientFrame());
         } else if (response instanceof Response.Verified verified) {
@@ -367,14 +385,16 @@ final class ClientSession implements Outbox, Reconnection.Target {
         // Validity counts from the frame that opened the session. If the response was slow, much of it has already
         // passed.
         heartbeat();
+        watches.connected(opened.level());
         reconnection.succeeded();
     }
 
-    private void attachedAgain() {
+    private void attachedAgain(int level) {
         synchronized (this) {
             attached = true;
             pings.start();
         }
+        watches.connected(level);
         reconnection.succeeded();
         heartbeats.beatAgain();
         confirmIfVerified();
@@ -545,6 +565,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
         heartbeats.stop();
         reconnection.stop();
+        watches.end(message);
         if (last != null) {
             connector.execute(last::end);
         }
@@ -598,6 +619,11 @@ final class ClientSession implements Outbox, Reconnection.Target {
         @Override
         public boolean awaitsResponse() {
             return hasRequests() || heartbeats.isUnanswered() || verification.isPending();
+        }
+
+        @Override
+        public boolean awaitsChange() {
+            return watches.awaitChanges();
         }
 
         @Override

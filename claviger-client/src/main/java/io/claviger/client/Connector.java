@@ -63,6 +63,11 @@ public interface Connector extends AutoCloseable {
         return server.toString();
     }
 
+    /** Returns a new connector to the same servers, for an administrator's connection beside the session. */
+    default Connector another() {
+        throw new UnsupportedOperationException("this backend cannot list its locks. Watch each lock by its name");
+    }
+
     /** Starts to connect to a server. Called on the loop. The listener is never called before this method returns. */
     Stream open(ServerAddress server, Listener listener);
 

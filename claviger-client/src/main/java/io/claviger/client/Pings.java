@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells a frozen server from a slow one. A running server answers a ping at once, even while its disk is slow, and writes nothing for it.
  *
- * <p>A client with several servers pings while it waits for a response or a grant. If a ping stays unanswered, another server may lead
+ * <p>A client with several servers pings while it waits for a response, a grant or a change. If a ping stays unanswered, another server may lead
  * (L7). An idle holder sends no pings, because its next heartbeat starts them in time. A session that is bound to its connection cannot
  * move, so its holder stays as long as it may rely on its grants (S18). Older servers answer no pings, and never count as silent here.
  *
@@ -35,6 +35,11 @@ final class Pings {
     interface Target {
         /** Returns whether a request or a heartbeat is unanswered. */
         boolean awaitsResponse();
+
+        /** Returns whether a watch waits for the server. */
+        default boolean awaitsChange() {
+            return false;
+        }
 
         void ping();
 
@@ -120,7 +125,7 @@ final class Pings {
         boolean staysForGrants = bound && claims.holds();
         long pingAfter = target.awaitsResponse()
                 ? RESPONSE_TICKS
-                : claims.awaitsGrant() ? WAITER_TICKS : staysForGrants ? HOLDER_TICKS : 0;
+                : claims.awaitsGrant() || target.awaitsChange() ? WAITER_TICKS : staysForGrants ? HOLDER_TICKS : 0;
         Runnable action;
         synchronized (this) {
             if (!running || connection != connections) {

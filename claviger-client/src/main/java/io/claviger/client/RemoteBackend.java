@@ -4,21 +4,31 @@ import io.claviger.Capability;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.Lease;
+import io.claviger.LockChange;
+import io.claviger.RejectedException;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
+import io.claviger.engine.Selection;
+import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.HandOffText;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
+import io.claviger.spi.WatchRequest;
+import io.claviger.watch.ApiChanges;
+import io.claviger.watch.PollingFeed;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +49,7 @@ final class RemoteBackend implements LockBackend {
     private final ClientSession session;
     private final ClaimContext context;
     private final RemoteKeyValues keyValues;
+    private final LockListing listing;
     private final AtomicLong requests = new AtomicLong();
 
     RemoteBackend(ClientSettings settings, TimeSource time, Connector connector) {
@@ -48,6 +59,7 @@ final class RemoteBackend implements LockBackend {
         this.session = new ClientSession(settings, time, connector, claims);
         this.context = new ClaimContext(settings, this, connector, session, session.heartbeats(), claims);
         this.keyValues = new RemoteKeyValues(session);
+        this.listing = new LockListing(() -> RemoteAdmin.connect(settings, connector.another()));
     }
 
     /** Opens a client. <b>Blocks</b> until its session is open, unless the client connects on first use. */
@@ -69,7 +81,11 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public Set<Capability> capabilities() {
-        return connector.capabilities();
+        Set<Capability> features = EnumSet.copyOf(connector.capabilities());
+        if (!session.watches().arePushed()) {
+            features.remove(Capability.PUSHED_CHANGES);
+        }
+        return features;
     }
 
     @Override
@@ -105,6 +121,31 @@ final class RemoteBackend implements LockBackend {
                         response -> ((Response.Holders) response)
                                 .grants().stream().map(RemoteBackend::holder).toList())
                 .ask();
+    }
+
+    @Override
+    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
+        return claims.isClosed()
+                ? CompletableFuture.failedFuture(new RejectedException("the client is closed"))
+                : listing.holders(prefix, enough);
+    }
+
+    @Override
+    public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
+        return session.watches()
+                .feed(
+                        new Selection(true, request.name(), request.isPrefix()),
+                        ApiChanges::ofLocks,
+                        () -> PollingFeed.ofLocks(this, request));
+    }
+
+    @Override
+    public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
+        return session.watches()
+                .feed(
+                        new Selection(false, request.name(), request.isPrefix()),
+                        ApiChanges::ofRecords,
+                        () -> PollingFeed.ofRecords(this, request));
     }
 
     private static Holder holder(ClaimView grant) {

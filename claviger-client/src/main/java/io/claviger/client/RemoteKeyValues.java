@@ -11,11 +11,11 @@ import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
 import io.claviger.kv.ReadConsistency;
-import io.claviger.kv.Value;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WriteGuard;
+import io.claviger.watch.ApiChanges;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.time.Duration;
@@ -93,7 +93,7 @@ final class RemoteKeyValues implements KeyValueBackend {
     @Override
     public CompletableFuture<Optional<Entry>> get(String key, ReadConsistency consistency) {
         return read(key, true)
-                .thenApply(found -> found.stream().map(RemoteKeyValues::entry).findFirst());
+                .thenApply(found -> found.stream().map(ApiChanges::entry).findFirst());
     }
 
     @Override
@@ -121,17 +121,10 @@ final class RemoteKeyValues implements KeyValueBackend {
     }
 
     private static Page page(Response.Records listed) {
-        List<Entry> entries =
-                listed.records().stream().map(RemoteKeyValues::entry).toList();
+        List<Entry> entries = listed.records().stream().map(ApiChanges::entry).toList();
         boolean more = listed.more() && !entries.isEmpty();
         return new Page(
                 entries, more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty());
-    }
-
-    private static Entry entry(RecordView told) {
-        Optional<Duration> left =
-                told.leftNanos() == Long.MAX_VALUE ? Optional.empty() : Optional.of(Duration.ofNanos(told.leftNanos()));
-        return new Entry(told.key(), Value.bytes(told.value().toArray()), told.version(), left);
     }
 
     /** Returns the size of all values that are queued or not answered yet, in bytes. */

@@ -240,6 +240,11 @@ final class SocketConnector implements Connector {
     // ------------------------------------------------------------------------------------------ connections
 
     @Override
+    public Connector another() {
+        return new SocketConnector(tls);
+    }
+
+    @Override
     public Stream open(ServerAddress server, Listener listener) {
         SocketStream stream = new SocketStream(this::execute, sharing, server, listener);
         current = stream;

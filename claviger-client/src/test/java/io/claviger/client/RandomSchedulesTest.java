@@ -100,7 +100,7 @@ class RandomSchedulesTest {
             random -> new Step(KINDS.next(random), random.nextInt(3), NAMES.next(random), random.nextInt(1_000));
 
     @Test
-    void S1_S3_S7_S9_L5_nothingIsHeldTwiceOrLeftBehind() {
+    void S1_S3_S7_S9_S13_L5_nothingIsHeldTwiceOrLeftBehind() {
         check(VolatileVirtualServer::new);
     }
 
@@ -113,6 +113,8 @@ class RandomSchedulesTest {
         AtomicLong grants = new AtomicLong();
         Property.of(RandomSchedulesTest.class, STEPS.lists(20, 80)).check(SCHEDULES / 2, steps -> {
             SimulatedClients world = new SimulatedClients(server);
+            // A watch makes its client send pings, so some clients have none.
+            world.clients.stream().skip(steps.size() % 4).forEach(client -> world.watchers.watch(client.wire.locks));
             steps.forEach(step -> run(step, world));
             world.judge();
             grants.addAndGet(world.grants());

@@ -47,6 +47,7 @@ final class SimulatedClients {
     private static final Duration SLICE = Duration.ofMillis(25);
 
     final VirtualNetwork network;
+    final SimulatedWatchers watchers;
     final List<Client> clients = new ArrayList<>();
     private final HistoryChecker history = new HistoryChecker();
     private final List<Held> held = new ArrayList<>();
@@ -110,6 +111,7 @@ final class SimulatedClients {
 
     SimulatedClients(BiFunction<VirtualTime, Executor, VirtualServer> server) {
         network = new VirtualNetwork(new ArrayDeque<>(), server);
+        watchers = new SimulatedWatchers(network.server, violations::add);
         for (int i = 0; i < CLIENTS; i++) {
             VirtualClient wire = network.unopened(RemoteConfig.builder()
                     .servers(NODES.subList(0, i + 1))
@@ -287,6 +289,7 @@ final class SimulatedClients {
         // Meanwhile, sessions that their clients gave up expire.
         pass(TTL);
         checkClientsWork();
+        watchers.judge();
         LockMachine machine = network.server.machine();
         writes.forEach(
                 (key, write) -> checkWrite(key, write, machine.record(key).isPresent()));

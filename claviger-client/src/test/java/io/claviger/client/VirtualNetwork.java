@@ -4,6 +4,7 @@ import io.claviger.Capability;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.engine.ByteReader;
+import io.claviger.engine.ByteWriter;
 import io.claviger.engine.Command;
 import io.claviger.engine.Limits;
 import io.claviger.server.admin.ClusterControl;
@@ -17,6 +18,8 @@ import io.claviger.test.VirtualTime;
 import io.claviger.testkit.ContractBackend;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
 import io.claviger.wire.ServerFrame;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -72,6 +75,9 @@ final class VirtualNetwork implements ContractBackend {
 
     private volatile Duration passwordDelay = Duration.ZERO;
     private volatile boolean answersPings = true;
+
+    /** Whether new connections lead to a server from before watches, which refuses their requests. */
+    volatile boolean lacksWatches;
 
     /** Creates a network whose loop has a thread of its own, so that a test can use blocking calls. */
     VirtualNetwork() {
@@ -315,6 +321,7 @@ final class VirtualNetwork implements ContractBackend {
         final LockClient locks;
         final AtomicInteger connections = new AtomicInteger();
         final AtomicInteger framesSent = new AtomicInteger();
+        final AtomicInteger unknownRequests = new AtomicInteger();
         final AtomicInteger commandsSent = new AtomicInteger();
         final AtomicInteger largestFrame = new AtomicInteger();
 
@@ -391,6 +398,11 @@ final class VirtualNetwork implements ContractBackend {
             settle();
         }
 
+        @Override
+        public Connector another() {
+            return this;
+        }
+
         /** Suspends the process, so that its tasks wait, or resumes it. */
         void freeze(boolean freeze) {
             onLoop(() -> frozen = freeze);
@@ -444,6 +456,20 @@ final class VirtualNetwork implements ContractBackend {
         public void close() {}
     }
 
+    private static ByteBuffer withOldLevel(ServerFrame frame) {
+        ByteWriter out = new ByteWriter();
+        int begin = ServerFrame.begin(frame.applied(), out);
+        for (Response response : frame.responses()) {
+            ServerFrame.write(
+                    response instanceof Response.Opened opened
+                            ? new Response.Opened(1, opened.session(), opened.secret())
+                            : response instanceof Response.Accepted ? new Response.Accepted(1) : response,
+                    out);
+        }
+        ServerFrame.end(begin, out);
+        return out.asBuffer();
+    }
+
     /** A connection between a client and the server. */
     private final class Link implements Connector.Stream {
         private final VirtualClient owner;
@@ -462,6 +488,7 @@ final class VirtualNetwork implements ContractBackend {
         private boolean lostToClient;
 
         private boolean stalled;
+        private final boolean old = lacksWatches;
         private int framesWritten;
         private int framesRead;
         private boolean beginsWithPing;
@@ -485,6 +512,11 @@ final class VirtualNetwork implements ContractBackend {
             ByteReader body = body(frame);
             int requests = ClientFrame.read(body(frame), 0, 0).requests().size();
             owner.commandsSent.addAndGet(requests);
+            if (old
+                    && ClientFrame.read(body(frame), 0, 0).requests().stream()
+                            .anyMatch(Request.OfWatch.class::isInstance)) {
+                owner.unknownRequests.incrementAndGet();
+            }
             beginsWithPing |= ++framesWritten == 2 && requests == 0;
             lostToServer |= owner.toServerLost;
             if (!lostToServer && !clientEnded && owner.links.contains(this)) {
@@ -575,7 +607,7 @@ final class VirtualNetwork implements ContractBackend {
                 if (!lostToClient
                         && (answersPings
                                 || !ServerFrame.read(body(frame), 0).responses().isEmpty())) {
-                    ByteReader body = body(frame);
+                    ByteReader body = body(old ? withOldLevel(ServerFrame.read(body(frame), 0)) : frame);
                     toClient.add(() -> {
                         if (!clientEnded) {
                             client.received(body);

@@ -27,6 +27,10 @@ final class VolatileVirtualServer implements VirtualServer {
     private final Map<Long, Consumer<Event.Notice>> observers = new HashMap<>();
     private LockMachine machine;
     private long commands;
+
+    /** Runs after each command. */
+    Runnable afterCommand = () -> {};
+
     private TimeSource.@Nullable Timer tick;
 
     VolatileVirtualServer(VirtualTime time, Executor loop) {
@@ -50,6 +54,7 @@ final class VolatileVirtualServer implements VirtualServer {
     @Override
     public CompletionStage<Event.Reply> submit(Command command) {
         List<Event> events = machine.apply(machine.lastIndex() + 1, time.nanoTime(), command);
+        afterCommand.run();
         if (++commands < ALL_CHECKED || commands % ONE_IN == 0) {
             machine.checkInvariants();
         }

@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param lease the time to live of a leadership, which the client renews automatically; empty if a leadership lasts as
  *     long as its client
- * @param observeEvery the pause between two polls of an observer
+ * @param observeEvery the pause between two polls of an observer, if the backend pushes no changes
  */
 public record ElectionOptions(Optional<Duration> lease, Duration observeEvery) {
 

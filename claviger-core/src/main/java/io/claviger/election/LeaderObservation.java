@@ -1,51 +1,44 @@
 package io.claviger.election;
 
 import io.claviger.Holder;
+import io.claviger.LockChange;
 import io.claviger.RejectedException;
+import io.claviger.Watch;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
-import io.claviger.spi.TimeSource;
+import io.claviger.spi.WatchRequest;
+import io.claviger.watch.FeedWatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An observation of an election, which calls a listener at each change of the leader until it is closed; see
- * {@link LeaderElection#observe}. Thread-safe.
- *
- * <p>It repeats three steps: ask for the holders, report a change, wait. Each step starts after the previous one has
- * ended. There is therefore at most one query or one call of the listener at a time, and a slow listener causes no
- * backlog.
+ * {@link LeaderElection#observe}. It is a {@link Watch} of the election's lock. Thread-safe.
  */
 public final class LeaderObservation implements AutoCloseable {
-    private final LockBackend backend;
     private final String name;
-    private final long everyNanos;
-    private final Consumer<Optional<Leader>> listener;
-
-    /**
-     * Whether the listener was called before, and the last leader that it got. Each step sees the writes of the
-     * previous one, because both enter this object's monitor.
-     */
-    private boolean began;
-
-    private Optional<Leader> told = Optional.empty();
-
-    /** Guarded by this, like the field below. */
-    private boolean closed;
-
-    private TimeSource.@Nullable Timer timer;
+    private final Watch watch;
 
     LeaderObservation(LockBackend backend, String name, Duration every, Consumer<Optional<Leader>> listener) {
-        this.backend = backend;
         this.name = name;
-        this.everyNanos = every.toNanos();
-        this.listener = listener;
+        this.watch = FeedWatch.start(
+                backend.watchLocks(new WatchRequest(name, false, every)),
+                backend.executor(),
+                new Leaders(name, listener));
+        var unused = watch.ended().exceptionally(failure -> {
+            // Otherwise the listener would wait for a leader for ever, and nobody would know why.
+            if (Callbacks.cause(failure) instanceof RejectedException refusal
+                    && (Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.LIMIT))) {
+                Callbacks.run(backend.executor(), () -> {
+                    throw refusal;
+                });
+            }
+            return null;
+        });
     }
 
     /**
@@ -53,12 +46,8 @@ public final class LeaderObservation implements AutoCloseable {
      * for a call of the listener that is in progress.
      */
     @Override
-    public synchronized void close() {
-        closed = true;
-        if (timer != null) {
-            timer.cancel();
-            timer = null;
-        }
+    public void close() {
+        watch.close();
     }
 
     @Override
@@ -66,69 +55,36 @@ public final class LeaderObservation implements AutoCloseable {
         return "LeaderObservation[" + name + "]";
     }
 
-    /** Asks for the holders now, and then again and again until this is closed. */
-    void ask() {
-        if (isClosed()) {
-            return;
+    /** Turns the changes of the lock into changes of the leader. */
+    private static final class Leaders implements Consumer<LockChange> {
+        private final String name;
+        private final Consumer<Optional<Leader>> listener;
+        private boolean began;
+        private Optional<Leader> told = Optional.empty();
+
+        Leaders(String name, Consumer<Optional<Leader>> listener) {
+            this.name = name;
+            this.listener = listener;
         }
-        CompletableFuture<List<Holder>> asked;
-        try {
-            asked = backend.holders(name);
-        } catch (RuntimeException failed) {
-            asked = CompletableFuture.failedFuture(failed);
-        }
-        asked.whenComplete((holders, failure) -> {
-            if (failure == null) {
-                found(LeaderElection.leader(holders));
-            } else if (isForGood(failure)) {
-                close();
-                reportMissingRole(failure);
-            } else {
-                waitForNext();
+
+        @Override
+        public void accept(LockChange change) {
+            if (change instanceof LockChange.Snapshot snapshot) {
+                found(snapshot.holders(name));
+            } else if (change instanceof LockChange.Granted granted) {
+                found(List.of(granted.holder()));
+            } else if (change instanceof LockChange.Ended ended && ended.free()) {
+                found(List.of());
             }
-        });
-    }
-
-    /** Otherwise the listener would wait for a leader for ever, and nobody would know why. */
-    private void reportMissingRole(Throwable failure) {
-        if (Callbacks.cause(failure) instanceof RejectedException refusal && Reasons.has(refusal, Denial.ROLE)) {
-            Callbacks.run(backend.executor(), () -> {
-                throw refusal;
-            });
         }
-    }
 
-    private void found(Optional<Leader> leader) {
-        if (began && leader.equals(told)) {
-            waitForNext();
-            return;
-        }
-        began = true;
-        told = leader;
-        Callbacks.run(backend.executor(), () -> {
-            try {
-                if (!isClosed()) {
-                    listener.accept(leader);
-                }
-            } finally {
-                waitForNext();
+        private void found(List<Holder> holders) {
+            Optional<Leader> leader = LeaderElection.leader(holders);
+            if (!began || !leader.equals(told)) {
+                began = true;
+                told = leader;
+                Callbacks.runHere(() -> listener.accept(leader));
             }
-        });
-    }
-
-    private synchronized void waitForNext() {
-        if (!closed) {
-            timer = backend.time().schedule(this::ask, everyNanos);
         }
-    }
-
-    private synchronized boolean isClosed() {
-        return closed;
-    }
-
-    /** Returns whether every later query would fail too, because the client is closed or the server refuses it. */
-    private static boolean isForGood(Throwable failure) {
-        Throwable cause = Callbacks.cause(failure);
-        return cause instanceof RejectedException;
     }
 }

@@ -94,12 +94,35 @@ public final class LockMachine {
         state.advance(index, nowNanos);
         List<Event> events = new Step(state, index).run(command);
         state.observer.applied();
+        if (state.changes != null) {
+            state.changes.applied();
+        }
         return events;
     }
 
     /** Sets the observer of this engine. It replaces an earlier one. */
     public void observe(EngineObserver observer) {
         state.observer = observer;
+    }
+
+    /**
+     * Returns the log of changes. The first call starts it, and sets its limits.
+     *
+     * @param maxChanges the most changes of records, and the most of locks
+     * @param maxBytes the most memory of all changes
+     */
+    public ChangeLog keepChanges(int maxChanges, long maxBytes) {
+        if (state.changes == null) {
+            state.changes = new ChangeLog(state, maxChanges, maxBytes);
+        }
+        return state.changes;
+    }
+
+    /** Ends all cursors of the log of changes, before another thread takes over this engine. The changes stay. */
+    public void closeCursors() {
+        if (state.changes != null) {
+            state.changes.closeCursors();
+        }
     }
 
     /** Returns the index of the newest command; the start number if there was none. */

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** The state of the engine, with the basic changes to claims and records. */
 final class MachineState {
@@ -40,6 +41,10 @@ final class MachineState {
 
     /** Not a part of the state. */
     EngineObserver observer = EngineObserver.NONE;
+
+    /** Not a part of the state; null while no changes are kept. */
+    @Nullable
+    ChangeLog changes;
 
     int waiters;
     long lastIndex;
@@ -104,6 +109,9 @@ final class MachineState {
 
     void raiseCounters(long floor) {
         if (floor <= Limits.MAX_FLOOR) {
+            if (changes != null && floor > lastIndex) {
+                changes.jumped(lastIndex, floor);
+            }
             lastIndex = Math.max(lastIndex, floor);
             lastToken = Math.max(lastToken, floor);
         }
@@ -241,6 +249,9 @@ final class MachineState {
             lasting.takenUntilNanos = nowNanos + lasting.minimumNanos;
         }
         claim.lock.addHolder(claim);
+        if (changes != null) {
+            changes.granted(claim);
+        }
         if (claim.leaseNanos != 0) {
             deadlines.arm(claim);
         }
@@ -288,6 +299,13 @@ final class MachineState {
         claim.leaseNanos = claim.takenUntilNanos() - nowNanos;
         deadlines.disarm(claim);
         deadlines.arm(claim);
+    }
+
+    /** Tells watches that a claim is about to leave its lock. */
+    void leaves(Claim claim, EndedGrant.Cause cause) {
+        if (changes != null) {
+            changes.leaves(claim, cause);
+        }
     }
 
     /** Removes a claim from all data structures. Its name must stay in use, with no waiter that fits. */
@@ -354,10 +372,16 @@ final class MachineState {
             deadlines.disarm(replaced);
         }
         deadlines.arm(record);
+        if (changes != null) {
+            changes.put(record);
+        }
     }
 
     void remove(RecordState record) {
         deadlines.disarm(record);
         records.remove(record);
+        if (changes != null) {
+            changes.removed(record);
+        }
     }
 }

@@ -194,7 +194,7 @@ final class Queries {
                 session.claimCount);
     }
 
-    private RecordView view(RecordState record) {
+    RecordView view(RecordState record) {
         return new RecordView(record.key, record.value, record.version, left(record.endNanos));
     }
 

@@ -258,6 +258,7 @@ final class Step {
         if (command.renewing() == Renewing.BY_KEY) {
             claim.renewByKeyOnly();
         }
+        state.leaves(parked, EndedGrant.Cause.HANDED_OFF);
         // Do not use free(Claim) here: the permits go directly to the new holder, and no waiter may get them.
         state.end(parked);
         state.register(claim, command.actor());
@@ -532,6 +533,7 @@ final class Step {
     private void free(Claim claim) {
         SessionState session = claim.session;
         observeEnd(claim);
+        state.leaves(claim, cause);
         state.free(claim);
         freed.add(claim);
         endIfLeftEmpty(session);

@@ -6,6 +6,7 @@ import io.claviger.Lease;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.Watch;
 import io.claviger.engine.Limits;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -255,4 +256,24 @@ public interface KeyValueStore {
      * @throws IllegalArgumentException if the name is not allowed
      */
     KeyValueStore ifHolding(String name, FencingToken token);
+
+    /**
+     * Calls a listener with a snapshot that has the record if it exists, and then with each change of it. Returns at once; see
+     * {@link Watch}. The store of every client supports this.
+     *
+     * @throws IllegalArgumentException if the key is not allowed
+     */
+    default Watch watch(String key, Consumer<? super RecordChange> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement watch");
+    }
+
+    /**
+     * Like {@link #watch}, for all records whose keys start with a prefix, and that the client's identity may read.
+     *
+     * @param prefix empty for all records
+     * @throws IllegalArgumentException if the prefix is too long or not well-formed
+     */
+    default Watch watchPrefix(String prefix, Consumer<? super RecordChange> listener) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement watchPrefix");
+    }
 }

@@ -5,6 +5,7 @@ import io.claviger.ClavigerException;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.Lease;
+import io.claviger.LockChange;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.engine.Command;
@@ -13,12 +14,17 @@ import io.claviger.engine.Limits;
 import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Selection;
 import io.claviger.engine.SessionKind;
+import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
+import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.HandOffText;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
+import io.claviger.spi.WatchRequest;
+import io.claviger.watch.ApiChanges;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +49,7 @@ public final class LocalBackend implements LockBackend {
     private final Map<OwnerKey, LocalGrant> leases = new ConcurrentHashMap<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final LocalKeyValues keyValues;
+    private final LocalWatches watches;
 
     /**
      * Opens a session in a space.
@@ -56,6 +63,7 @@ public final class LocalBackend implements LockBackend {
         this.executor = executor;
         this.onClose = onClose;
         this.keyValues = new LocalKeyValues(this, space);
+        this.watches = new LocalWatches(space);
         space.host(origin.session(), this::observe);
         Event.Reply opened = space.submit(new Command.OpenSession(
                 origin.session(), SessionKind.CONNECTION, 0, newKey(), "local client " + origin.session()));
@@ -118,6 +126,16 @@ public final class LocalBackend implements LockBackend {
         return keyValues;
     }
 
+    @Override
+    public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
+        return watches.feed(new Selection(true, request.name(), request.isPrefix()), ApiChanges::ofLocks);
+    }
+
+    @Override
+    public ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
+        return watches.feed(new Selection(false, request.name(), request.isPrefix()), ApiChanges::ofRecords);
+    }
+
     /**
      * Checks that this client is open.
      *
@@ -141,6 +159,7 @@ public final class LocalBackend implements LockBackend {
         }
         // End the validity of the leases first: the end of the session grants their locks to other clients (S7).
         List.copyOf(leases.values()).forEach(LocalGrant::clientClosed);
+        watches.close();
         space.submit(new Command.EndSession(origin));
         space.leave(origin.session());
         onClose.run();

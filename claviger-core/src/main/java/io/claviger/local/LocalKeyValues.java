@@ -11,12 +11,12 @@ import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.Page;
 import io.claviger.kv.ReadConsistency;
-import io.claviger.kv.Value;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.Refusals;
 import io.claviger.spi.WriteGuard;
+import io.claviger.watch.ApiChanges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +72,7 @@ final class LocalKeyValues implements KeyValueBackend {
     public CompletableFuture<Optional<Entry>> get(String key, ReadConsistency consistency) {
         return LocalBackend.completed(() -> {
             backend.requireOpen();
-            return space.query(machine -> machine.record(key)).map(LocalKeyValues::entry);
+            return space.query(machine -> machine.record(key)).map(ApiChanges::entry);
         });
     }
 
@@ -86,16 +86,9 @@ final class LocalKeyValues implements KeyValueBackend {
                         .filter(read -> !read.isEmpty())
                         .map(read -> read.get(read.size() - 1).key())
                         .filter(key -> !machine.records(prefix, key, 1, 0).isEmpty());
-                return new Page(records.stream().map(LocalKeyValues::entry).toList(), last);
+                return new Page(records.stream().map(ApiChanges::entry).toList(), last);
             });
         });
-    }
-
-    private static Entry entry(RecordView record) {
-        Optional<Duration> left = record.leftNanos() == Long.MAX_VALUE
-                ? Optional.empty()
-                : Optional.of(Duration.ofNanos(record.leftNanos()));
-        return new Entry(record.key(), Value.bytes(record.value().toArray()), record.version(), left);
     }
 
     private static long expected(OptionalLong version) {

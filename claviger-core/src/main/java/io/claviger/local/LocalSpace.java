@@ -34,14 +34,12 @@ public final class LocalSpace {
         void observe(Event.Notice notice, long appliedNanos);
     }
 
-    private record Delivery(Event.Notice notice, long appliedNanos) {}
-
     private final TimeSource time;
     private final LockMachine machine;
     private final long startNanos;
     private final ReentrantLock order = new ReentrantLock();
     private final Map<Long, Observer> observers = new ConcurrentHashMap<>();
-    private final ConcurrentLinkedQueue<Delivery> undelivered = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<Runnable> undelivered = new ConcurrentLinkedQueue<>();
     private final AtomicInteger deliveries = new AtomicInteger();
 
     /** The timer of the next tick. It is guarded by {@code order}, like the two fields below. */
@@ -77,7 +75,7 @@ public final class LocalSpace {
             List<Event> events = machine.apply(machine.lastIndex() + 1, appliedNanos - startNanos, command);
             reply = (Event.Reply) events.get(0);
             for (Event event : events.subList(1, events.size())) {
-                undelivered.add(new Delivery((Event.Notice) event, appliedNanos));
+                afterwards(() -> tell((Event.Notice) event, appliedNanos));
             }
             scheduleTick();
         } finally {
@@ -120,6 +118,29 @@ public final class LocalSpace {
             machine.checkInvariants();
         } finally {
             order.unlock();
+        }
+    }
+
+    /** Runs an action between two commands. */
+    void locked(Runnable action) {
+        order.lock();
+        try {
+            action.run();
+        } finally {
+            order.unlock();
+        }
+        deliver();
+    }
+
+    /** Queues an action like a notification. The caller holds the lock, and the action runs without it. */
+    void afterwards(Runnable action) {
+        undelivered.add(action);
+    }
+
+    private void tell(Event.Notice notice, long appliedNanos) {
+        Observer observer = observers.get(notice.session());
+        if (observer != null) {
+            observer.observe(notice, appliedNanos);
         }
     }
 
@@ -166,13 +187,9 @@ public final class LocalSpace {
         }
         int seen = 1;
         while (seen != 0) {
-            for (Delivery next = undelivered.poll(); next != null; next = undelivered.poll()) {
-                Observer observer = observers.get(next.notice().session());
-                if (observer != null) {
-                    // A failure of one observer must not keep the notifications from the others (L1).
-                    Delivery delivery = next;
-                    Callbacks.runHere(() -> observer.observe(delivery.notice(), delivery.appliedNanos()));
-                }
+            for (Runnable next = undelivered.poll(); next != null; next = undelivered.poll()) {
+                // A failure of one observer must not keep the notifications from the others (L1).
+                Callbacks.runHere(next);
             }
             seen = deliveries.addAndGet(-seen);
         }

@@ -3,7 +3,11 @@ package io.claviger.spi;
 import io.claviger.Capability;
 import io.claviger.Holder;
 import io.claviger.Lease;
+import io.claviger.LockChange;
+import io.claviger.kv.RecordChange;
+import io.claviger.watch.PollingFeed;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +61,26 @@ public interface LockBackend extends AutoCloseable {
      * <p><b>Cancelling</b> the future has no effect.
      */
     CompletableFuture<List<Holder>> holders(String name);
+
+    /**
+     * Asks for the holders of all names with a prefix, like {@link #holders}. Only the default of {@link #watchLocks} needs it.
+     *
+     * @param enough the number of holders after which the backend may stop reading
+     * @throws UnsupportedOperationException if the backend cannot list its locks
+     */
+    default CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
+        throw new UnsupportedOperationException("this backend cannot list its locks. Watch each lock by its name");
+    }
+
+    /** Returns the events for a watch of locks. The default polls; a backend with {@link Capability#PUSHED_CHANGES} overrides it. */
+    default ChangeFeed<LockChange> watchLocks(WatchRequest request) {
+        return PollingFeed.ofLocks(this, request);
+    }
+
+    /** Returns the events for a watch of records, like {@link #watchLocks}. */
+    default ChangeFeed<RecordChange> watchRecords(WatchRequest request) {
+        return PollingFeed.ofRecords(this, request);
+    }
 
     /**
      * Returns the key-value store of this client. Each call returns the same object.

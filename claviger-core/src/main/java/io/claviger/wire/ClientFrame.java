@@ -47,6 +47,8 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
     private static final int READ_HISTORY = OPEN + 12;
     private static final int MANAGE_NODES = OPEN + 13;
     private static final int COMPARE_STATES = OPEN + 14;
+    private static final int WATCH = OPEN + 15;
+    private static final int UNWATCH = OPEN + 16;
 
     /** Starts a frame. Returns its position, which is an argument of {@link #end}. */
     public static int begin(long number, long acknowledged, ByteWriter out) {
@@ -91,6 +93,12 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             out.writeByte(REPORT_EXIT);
             out.writeKey(report.key());
             out.writeNumber(report.exitStatus());
+        } else if (request instanceof Request.Watch watch) {
+            out.writeByte(WATCH);
+            WatchCodec.write(watch, out);
+        } else if (request instanceof Request.Unwatch unwatch) {
+            out.writeByte(UNWATCH);
+            out.writeNumber(unwatch.watch());
         } else {
             writeQuestion(request, out);
         }
@@ -190,6 +198,8 @@ public record ClientFrame(long number, long acknowledged, List<Request> requests
             case READ_STATUS -> new ReadStatus(sequence);
             case MANAGE_NODES -> new ManageNodes(sequence, in.readText(), in.readText());
             case COMPARE_STATES -> new Request.CompareStates(sequence);
+            case WATCH -> WatchCodec.readWatch(in);
+            case UNWATCH -> new Request.Unwatch(in.readNumber());
             case REPORT_EXIT -> new ReportExit(in.readKey(), in.readInt());
             case READ_HISTORY -> new ReadHistory(sequence, in.readText(), in.readNumber(), readLimit(in));
             default -> throw new CorruptDataException("unknown request type " + type);

@@ -14,10 +14,13 @@ public final class Protocol {
     public static final int VERSION = 1;
 
     /**
-     * The format version of commands and events that this program supports. A server sends its format version in its first frame, and the
-     * client then sends no newer commands.
+     * The level of the requests that this program supports. A server sends its level in its first frame, and the client then sends no
+     * newer requests. It rises with {@link LockMachine#LEVEL}, and with each new request of sessions.
      */
-    public static final int LEVEL = LockMachine.LEVEL;
+    public static final int LEVEL = 2;
+
+    /** The highest level without {@link Request.Watch}. */
+    public static final int LEVEL_WITHOUT_WATCHES = 1;
 
     /** The number of bytes of the length before each frame. */
     public static final int LENGTH_BYTES = 4;

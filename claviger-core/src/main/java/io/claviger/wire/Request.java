@@ -2,6 +2,7 @@ package io.claviger.wire;
 
 import io.claviger.engine.Command;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Selection;
 import java.util.List;
 import java.util.Optional;
 
@@ -101,6 +102,21 @@ public sealed interface Request {
      * @param after the last key of the previous page; empty for the first page
      */
     record ListRecords(long sequence, String prefix, String after, int limit) implements Request {}
+
+    /** A request about a watch. It has no number, so no other request waits for its answer. */
+    sealed interface OfWatch extends Request {}
+
+    /**
+     * Asks for the next changes of a watch, and opens it if it is new on this connection. Answered once, by a {@link Response.OfWatch}.
+     *
+     * @param watch an id that the client chooses
+     * @param position that of the previous answer; 0 for a snapshot
+     * @param view that of the previous answer
+     */
+    record Watch(long watch, Selection selection, long position, long view) implements OfWatch {}
+
+    /** Ends a watch. Nothing answers it. */
+    record Unwatch(long watch) implements OfWatch {}
 
     /** A query that only administrators may send. */
     sealed interface AdminQuestion extends Request {}

@@ -1,5 +1,6 @@
 package io.claviger.wire;
 
+import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
@@ -48,6 +49,29 @@ public sealed interface Response {
      * @param notHeld the keys that hold no grant, or a revoked one
      */
     record Verified(int asked, List<OwnerKey> notHeld) implements Response {}
+
+    /** The answer to a {@link Request.Watch}. */
+    sealed interface OfWatch extends Response {
+        /** Returns the id of the watch. */
+        long watch();
+    }
+
+    /**
+     * The next changes of a watch, a snapshot, or only a new position.
+     *
+     * @param view stands for the roles of the client, which repeats it with the position
+     */
+    record Changes(long watch, long view, ChangeBatch batch) implements OfWatch {}
+
+    /** The server has ended a watch. */
+    record WatchRefused(long watch, Reason reason, String message) implements OfWatch {
+        /** The order is a part of the protocol. */
+        public enum Reason {
+            NOT_ALLOWED,
+            TOO_MANY,
+            TOO_LARGE
+        }
+    }
 
     /** The grants of a name without their keys, the oldest first. */
     record Holders(long sequence, List<LockView.ClaimView> grants) implements Response {}

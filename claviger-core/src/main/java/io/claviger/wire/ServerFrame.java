@@ -49,6 +49,8 @@ public record ServerFrame(long applied, List<Response> responses) {
     private static final int HISTORY = OPENED + 10;
     private static final int NODES = OPENED + 11;
     private static final int COMPARISON = OPENED + 12;
+    private static final int CHANGES = OPENED + 13;
+    private static final int WATCH_REFUSED = OPENED + 14;
 
     /** Starts a frame. Returns its position, which is an argument of {@link #end}. */
     public static int begin(long applied, ByteWriter out) {
@@ -88,6 +90,12 @@ public record ServerFrame(long applied, List<Response> responses) {
             out.writeByte(VERIFIED);
             out.writeNumber(verified.asked());
             out.writeAll(verified.notHeld(), out::writeKey);
+        } else if (response instanceof Response.Changes changes) {
+            out.writeByte(CHANGES);
+            WatchCodec.write(changes, out);
+        } else if (response instanceof Response.WatchRefused refused) {
+            out.writeByte(WATCH_REFUSED);
+            WatchCodec.write(refused, out);
         } else {
             writeAnswer(response, out);
         }
@@ -192,7 +200,7 @@ public record ServerFrame(long applied, List<Response> responses) {
         out.writeFlag(claim.kept());
     }
 
-    private static void write(RecordView record, ByteWriter out) {
+    static void write(RecordView record, ByteWriter out) {
         out.writeText(record.key());
         out.writeBytes(record.value().toArray());
         out.writeNumber(record.version());
@@ -257,6 +265,10 @@ public record ServerFrame(long applied, List<Response> responses) {
             int type = part.readByte();
             if (EventCodec.isKnown(type)) {
                 responses.add(new Told(sequence, EventCodec.read(type, session, part)));
+            } else if (type == CHANGES) {
+                responses.add(WatchCodec.readChanges(part));
+            } else if (type == WATCH_REFUSED) {
+                responses.add(WatchCodec.readRefused(part));
             } else if (type >= OPENED && type <= COMPARISON) {
                 Response answer = readAnswer(type, sequence, part);
                 String denial = type >= HOLDERS && part.remaining() > 0 ? part.readText() : "";
@@ -351,7 +363,7 @@ public record ServerFrame(long applied, List<Response> responses) {
                 in.readFlag());
     }
 
-    private static RecordView readRecord(ByteReader in) {
+    static RecordView readRecord(ByteReader in) {
         return new RecordView(in.readText(), in.readBytes(), in.readNumber(), in.readNumber());
     }
 

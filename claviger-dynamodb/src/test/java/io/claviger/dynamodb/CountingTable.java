@@ -37,6 +37,14 @@ final class CountingTable implements Table {
         return table.read(key, timeoutNanos).whenComplete((outcome, never) -> underWay.decrementAndGet());
     }
 
+    @Override
+    public CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
+        CompletableFuture<Outcome> page = table.list(prefix, after, timeoutNanos);
+        reads.incrementAndGet();
+        underWay.incrementAndGet();
+        return page.whenComplete((outcome, never) -> underWay.decrementAndGet());
+    }
+
     boolean isQuiet() {
         return underWay.get() == 0;
     }

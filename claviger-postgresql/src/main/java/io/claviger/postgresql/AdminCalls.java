@@ -29,7 +29,7 @@ final class AdminCalls {
 
     Response open() throws SQLException {
         database.recover();
-        return new Response.Accepted(Protocol.LEVEL);
+        return new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES);
     }
 
     Response answer(Request request) throws SQLException {

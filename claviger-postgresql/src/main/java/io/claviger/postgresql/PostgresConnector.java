@@ -59,7 +59,7 @@ final class PostgresConnector implements Connector {
 
     @Override
     public Set<Capability> capabilities() {
-        return EnumSet.complementOf(EnumSet.of(Capability.DEADLOCK_DETECTION));
+        return EnumSet.complementOf(EnumSet.of(Capability.DEADLOCK_DETECTION, Capability.PUSHED_CHANGES));
     }
 
     @Override
@@ -75,6 +75,11 @@ final class PostgresConnector implements Connector {
     @Override
     public String describe(ServerAddress server) {
         return settings.source().toString();
+    }
+
+    @Override
+    public Connector another() {
+        return new PostgresConnector(settings, false);
     }
 
     @Override

@@ -32,8 +32,8 @@ final class ReaderCalls {
         deliver(
                 0,
                 opening instanceof Request.Attach
-                        ? new Response.Accepted(Protocol.LEVEL)
-                        : new Response.Opened(Protocol.LEVEL, SESSION, Commands.NO_KEY));
+                        ? new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES)
+                        : new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, SESSION, Commands.NO_KEY));
         try {
             for (Inbox.Work work = next(); work != null; work = next()) {
                 perform(work);

@@ -96,7 +96,7 @@ final class SessionCalls implements AutoCloseable {
             secret = attach.secret();
             attachment = attach.attachment();
             database.resume(session, secret.text(), memory.lastAnswered(session));
-            exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(Protocol.LEVEL)));
+            exchange("heartbeat", List.of(), false, List.of(new Response.Accepted(Protocol.LEVEL_WITHOUT_WATCHES)));
         } else {
             open((Request.Open) opening, listens);
         }
@@ -132,7 +132,7 @@ final class SessionCalls implements AutoCloseable {
                             + -session + " s");
         }
         memory.opened(session, open.ttlNanos());
-        client.deliver(0, List.of(new Response.Opened(Protocol.LEVEL, session, secret)));
+        client.deliver(0, List.of(new Response.Opened(Protocol.LEVEL_WITHOUT_WATCHES, session, secret)));
     }
 
     private long idleNanos() {

@@ -62,7 +62,7 @@ final class DatabaseSpace implements ContractBackend {
 
     @Override
     public Set<Capability> capabilities() {
-        return EnumSet.complementOf(EnumSet.of(Capability.DEADLOCK_DETECTION));
+        return EnumSet.complementOf(EnumSet.of(Capability.DEADLOCK_DETECTION, Capability.PUSHED_CHANGES));
     }
 
     @Override

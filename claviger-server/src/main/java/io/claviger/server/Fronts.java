@@ -9,6 +9,7 @@ import io.claviger.server.admin.Labels;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.cluster.relay.ClientPort;
 import io.claviger.server.gate.Gate;
+import io.claviger.server.gate.Watches;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
 import io.claviger.server.http.HttpFront;
@@ -42,6 +43,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +70,7 @@ final class Fronts implements Service {
     private final LdlmSessions ldlm;
     private final List<Front> open = new CopyOnWriteArrayList<>();
     private volatile @Nullable LocalSocket socket;
+    private volatile @Nullable Future<?> progress;
 
     /**
      * Creates the fronts, which do not listen yet.
@@ -91,7 +95,7 @@ final class Fronts implements Service {
                 && config.dataDirectory().isPresent()
                 && sequencer.outage().isEmpty();
         this.sequencer = confirms ? new MeasuredSequencer(sequencer, history.metrics()) : sequencer;
-        this.gate = new Gate(this.sequencer, history);
+        this.gate = new Gate(this.sequencer, history, guard.memory());
         this.rulesChanged = rules -> machineLoop.execute(gate::rulesChanged);
         this.shutdown = shutdown;
         this.machine = new MachineLoop(machineLoop);
@@ -127,6 +131,8 @@ final class Fronts implements Service {
 
     private void open(Sockets sockets) throws ServerStartException {
         guard.access().ifPresent(file -> file.addListener(rulesChanged));
+        progress = machineLoop.scheduleWithFixedDelay(
+                gate.watches()::reportProgress, Watches.PROGRESS_SECONDS, Watches.PROGRESS_SECONDS, TimeUnit.SECONDS);
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
         HttpFront http = new HttpFront(config, guard, gate, machineLoop, ldlm, console());
@@ -182,6 +188,8 @@ final class Fronts implements Service {
         machineLoop.submit(ldlm::close).awaitUninterruptibly(stepMillis);
         // Tell native clients at once that the server is closing, so that they can reconnect elsewhere.
         machineLoop.submit(natives::close).awaitUninterruptibly(stepMillis);
+        Optional.ofNullable(progress).ifPresent(timer -> timer.cancel(false));
+        machineLoop.submit(gate.watches()::close).awaitUninterruptibly(stepMillis);
         open.forEach(front -> front.close(stepMillis));
         if (config.cluster().isEmpty()) {
             // In a cluster, this would end the log, which the node needs after it has led.

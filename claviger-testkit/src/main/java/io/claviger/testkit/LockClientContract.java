@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
  * are skipped if the {@link ContractBackend} does not support them. The suite itself never sleeps.
  */
 @Timeout(LockClientContract.SECONDS_PER_TEST)
-public abstract class LockClientContract extends ReentrantContract {
+public abstract class LockClientContract extends WatchContract {
     static final int SECONDS_PER_TEST = 60;
 
     /** For subclasses. */

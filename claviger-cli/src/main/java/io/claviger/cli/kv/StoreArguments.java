@@ -16,21 +16,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Checks the arguments of the key-value commands. */
-final class StoreArguments {
+public final class StoreArguments {
     private static final String STANDARD_INPUT = "-";
 
     private static final Pattern JSON_POSITION = Pattern.compile("line \\d+ column \\d+");
 
     private StoreArguments() {}
 
-    static String key(String key) {
+    public static String key(String key) {
         if (key.isEmpty()) {
             throw new BadOptionException("the key is empty");
         }
         return representable("key", key, KeyValueStore.MAX_KEY_LENGTH);
     }
 
-    static String prefix(String prefix) {
+    public static String prefix(String prefix) {
         return representable("prefix", prefix, KeyValueStore.MAX_KEY_LENGTH);
     }
 

@@ -8,10 +8,10 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /** Writes records as JSON. A value that is text is written as text, any other value in Base64. */
-final class StoreJson {
+public final class StoreJson {
     private StoreJson() {}
 
-    static JsonObject entry(Entry entry) {
+    public static JsonObject entry(Entry entry) {
         String text = text(entry.value());
         JsonObject json = new JsonObject();
         json.addProperty("key", entry.key());
@@ -25,7 +25,7 @@ final class StoreJson {
     }
 
     /** Returns the value as text, or null if it is not text. */
-    static @Nullable String text(Value value) {
+    public static @Nullable String text(Value value) {
         try {
             return value.asText();
         } catch (IllegalStateException notText) {

@@ -18,6 +18,15 @@ public interface Table extends AutoCloseable {
     /** Reads the current state of an item; the read is strongly consistent. Otherwise like {@link #write}. */
     CompletableFuture<Outcome> read(String key, long timeoutNanos);
 
+    /**
+     * Reads a page of the items whose keys start with a prefix, in any order. Otherwise like {@link #read}.
+     *
+     * @param after the end of the previous page; empty for the first
+     */
+    default CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
+        throw new UnsupportedOperationException("this table cannot list its locks");
+    }
+
     @Override
     void close();
 }

@@ -201,6 +201,14 @@ public final class DynamoBackend implements LockBackend {
                 : new HoldersQuery(this, name).ask();
     }
 
+    @Override
+    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
+        Optional<String> wrong = wrongName(prefix);
+        return closed.get() || wrong.isPresent()
+                ? CompletableFuture.failedFuture(new RejectedException(wrong.orElse("the client is closed")))
+                : new HoldersScan(this, table, prefix, enough).after("");
+    }
+
     /** Returns the reason why a name cannot be locked in this layout; empty = it can. */
     private Optional<String> wrongName(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;

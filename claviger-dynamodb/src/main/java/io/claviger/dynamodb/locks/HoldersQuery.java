@@ -1,5 +1,6 @@
 package io.claviger.dynamodb.locks;
 
+import io.claviger.ClavigerException;
 import io.claviger.FencingToken;
 import io.claviger.Holder;
 import io.claviger.RejectedException;
@@ -42,6 +43,21 @@ final class HoldersQuery {
         return answer;
     }
 
+    /** Returns the holders in a state that is known already, or asks if their token is in a separate item. */
+    CompletableFuture<List<Holder>> from(View view) {
+        List<Holder> holders = holders(view, 1);
+        return holders.isEmpty() || backend.layout().tokenItem(name).isEmpty()
+                ? CompletableFuture.completedFuture(holders)
+                : ask();
+    }
+
+    static ClavigerException failure(String name, Outcome.Failed failed) {
+        String message = "'" + name + "' could not be looked at: " + failed.message();
+        return failed.kind() == Outcome.Kind.HOPELESS
+                ? new RejectedException(message)
+                : new UnavailableException(message);
+    }
+
     private void readWithCounter(String key) {
         readCounter(
                 key,
@@ -80,11 +96,7 @@ final class HoldersQuery {
             if (outcome instanceof Outcome.Done done) {
                 then.accept(done.item());
             } else if (outcome instanceof Outcome.Failed failed) {
-                String message = "'" + name + "' could not be looked at: " + failed.message();
-                answer.completeExceptionally(
-                        failed.kind() == Outcome.Kind.HOPELESS
-                                ? new RejectedException(message)
-                                : new UnavailableException(message));
+                answer.completeExceptionally(failure(name, failed));
             }
         });
     }

@@ -1,11 +1,14 @@
 package io.claviger.dynamodb.sdk;
 
 import io.claviger.dynamodb.items.Change;
+import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.Item;
 import io.claviger.dynamodb.items.Keys;
 import io.claviger.dynamodb.items.Outcome;
 import io.claviger.dynamodb.items.Table;
 import io.claviger.dynamodb.items.Write;
+import io.claviger.kv.ListOptions;
+import io.claviger.kv.ReadConsistency;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.time.ZonedDateTime;
@@ -31,6 +34,7 @@ import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.PutItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.ReturnValue;
 import software.amazon.awssdk.services.dynamodb.model.ReturnValuesOnConditionCheckFailure;
+import software.amazon.awssdk.services.dynamodb.model.ScanRequest;
 import software.amazon.awssdk.services.dynamodb.model.TransactionCanceledException;
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
@@ -80,6 +84,29 @@ public final class SdkTable implements Table {
                 .build();
         return outcome(
                 () -> client.getItem(request).thenApply(answer -> done(answer.hasItem(), answer.item(), answer)));
+    }
+
+    @Override
+    public CompletableFuture<Outcome> list(String prefix, String after, long timeoutNanos) {
+        AttributeValue partition = keys.of("").get(DynalockRecord.ID);
+        if (partition != null) {
+            return new SdkRecords(this, name, partition.s())
+                    .list(prefix, after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT, timeoutNanos);
+        }
+        ScanRequest.Builder request =
+                ScanRequest.builder().tableName(name).consistentRead(true).overrideConfiguration(limits(timeoutNanos));
+        if (!prefix.isEmpty()) {
+            request.filterExpression("begins_with(#k, :k)")
+                    .expressionAttributeNames(Map.of("#k", KEY))
+                    .expressionAttributeValues(Map.of(":k", AttributeValue.fromS(prefix)));
+        }
+        if (!after.isEmpty()) {
+            request.exclusiveStartKey(keys.of(after));
+        }
+        return outcome(() -> client.scan(request.build())
+                .thenApply(answer -> new Outcome.Listed(
+                        answer.items().stream().map(Attributes::item).toList(),
+                        Optional.ofNullable(answer.lastEvaluatedKey().get(KEY)).map(AttributeValue::s))));
     }
 
     DynamoDbAsyncClient client() {

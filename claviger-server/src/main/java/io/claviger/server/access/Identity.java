@@ -2,6 +2,7 @@ package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.Typos;
+import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,8 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * An entry of the access file: a name, its credentials, its permissions and its limits. Immutable. It knows nothing of
@@ -27,6 +30,7 @@ public final class Identity {
     private final Credentials credentials;
     private final List<Permission> permissions;
     private final Limits limits;
+    private final long rolesDigest;
     private final Map<Role, NameSet> names = new EnumMap<>(Role.class);
 
     /**
@@ -140,6 +144,13 @@ public final class Identity {
         this.credentials = credentials;
         this.permissions = List.copyOf(permissions);
         this.limits = limits;
+        this.rolesDigest = UUID.nameUUIDFromBytes(permissions.stream()
+                                .map(each -> each.pattern() + each.roles())
+                                .sorted()
+                                .collect(Collectors.joining("\n"))
+                                .getBytes(StandardCharsets.UTF_8))
+                        .getMostSignificantBits()
+                >>> 1;
         for (Role role : Role.values()) {
             names.put(
                     role,
@@ -181,6 +192,11 @@ public final class Identity {
     /** Returns the permissions in the order of the file. */
     public List<Permission> permissions() {
         return permissions;
+    }
+
+    /** Returns a positive number that changes with the permissions, and is the same on every node. */
+    public long rolesDigest() {
+        return rolesDigest;
     }
 
     public Limits limits() {

@@ -1,5 +1,6 @@
 package io.claviger.server.durable;
 
+import io.claviger.engine.ChangeLog;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.security.MemoryPlan;
@@ -89,6 +90,7 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
     public synchronized void restore(long index, ByteBuffer snapshot) {
         follow();
         super.restore(index, snapshot);
+        keepChanges();
     }
 
     @Override
@@ -96,8 +98,17 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
         ReplicatedSequencer sequencer = leading;
         if (sequencer == null) {
             super.apply(index, entry);
+            keepChanges();
         } else {
             sequencer.confirmed(entry);
+        }
+    }
+
+    /** A follower and a server that replays its log keep the changes too, so that watches continue there without a gap (W3). */
+    private void keepChanges() {
+        LockMachine machine = machine();
+        if (machine != null) {
+            machine.keepChanges(ChangeLog.MAX_CHANGES, memory.changes());
         }
     }
 

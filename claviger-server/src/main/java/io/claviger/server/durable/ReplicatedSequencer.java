@@ -158,6 +158,7 @@ public final class ReplicatedSequencer implements Sequencer {
                 () -> {
                     failUnanswered(new RejectedExecutionException("this server no longer leads the cluster"));
                     machine.observe(EngineObserver.NONE);
+                    machine.closeCursors();
                     done.complete(null);
                 },
                 done);
@@ -468,6 +469,11 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     private <T> void answer(Function<LockMachine, T> question, CompletableFuture<T> answer) {
+        if (closed) {
+            // After this server has resigned, another thread uses the state.
+            answer.completeExceptionally(new RejectedExecutionException("the server is closing"));
+            return;
+        }
         T found;
         try {
             machine.showAt(clock.peekNanos());

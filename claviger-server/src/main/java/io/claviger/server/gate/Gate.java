@@ -11,6 +11,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Role;
 import io.claviger.server.history.History;
+import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.sequencer.Admission;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.List;
@@ -34,6 +35,7 @@ public final class Gate {
 
     private final Sequencer sequencer;
     private final Audit audit;
+    private final Watches watches;
     private final Map<String, Quota> quotas = new ConcurrentHashMap<>();
 
     /** The sessions of named callers that have a client now. */
@@ -49,8 +51,19 @@ public final class Gate {
      * @param history records refusals
      */
     public Gate(Sequencer sequencer, History history) {
+        this(sequencer, history, MemoryPlan.OF_PROCESS);
+    }
+
+    /** Creates a gate whose watches have their part of a memory plan. */
+    public Gate(Sequencer sequencer, History history, MemoryPlan memory) {
         this.sequencer = sequencer;
         this.audit = new Audit(history, System::nanoTime);
+        this.watches = new Watches(sequencer, audit, memory);
+    }
+
+    /** Returns the watches of all fronts. */
+    public Watches watches() {
+        return watches;
     }
 
     /** Returns the sequencer, for queries and for its limits. A front must not submit commands to it. */
@@ -112,6 +125,7 @@ public final class Gate {
 
     /** Withdraws the waiters that have lost their role. Must be called after each change of the access file (A3), on the engine's thread. */
     public void rulesChanged() {
+        watches.rulesChanged();
         // Requests that the previous file allowed may still wait for the disk.
         confirmChange()
                 .thenCompose(applied -> sequencer.query(machine -> {

@@ -21,6 +21,7 @@ import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.UnreadAnswers;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.net.Front;
+import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.LockRequests;
 import io.claviger.server.requests.RecordRequests;
 import io.claviger.server.security.Guard;
@@ -208,7 +209,12 @@ public final class HttpFront implements Front {
         apis.add(new RestApi(config, sessions, bodies, new ApiDescription(console.isPresent())));
         console.ifPresent(data -> {
             apis.add(new AdminApi(data, guard));
-            apis.add(new RequestsApi(requests, new RecordRequests(gate, loop), bodies));
+            apis.add(new RequestsApi(
+                    requests,
+                    new RecordRequests(gate, loop),
+                    new ChangeRequests(gate, loop),
+                    new UnreadAnswers(guard.backlog()),
+                    bodies));
         });
         return new Routes(apis);
     }

@@ -3,6 +3,7 @@ package io.claviger.server.requests;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
+import io.claviger.wire.Response;
 import java.util.Optional;
 
 /** The result of a call. */
@@ -34,6 +35,9 @@ public sealed interface Outcome {
 
     /** A record was read. */
     record Found(RecordView record) implements Outcome {}
+
+    /** A poll for changes has its answer. */
+    record Watched(Response.OfWatch answer) implements Outcome {}
 
     /** A record was written. */
     record Written(long version) implements Outcome {}

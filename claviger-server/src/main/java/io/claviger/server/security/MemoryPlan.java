@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.engine.ChangeLog;
 import io.claviger.engine.Command;
 import io.claviger.engine.Limits;
 import io.claviger.wire.Protocol;
@@ -64,12 +65,22 @@ public record MemoryPlan(long heap) {
 
     /** Returns the limit of the texts in the history. Half of it is for the events of other nodes. */
     public long history() {
-        return Math.min(heap / 32, 32 * MIB);
+        return Math.min(heap / 48, 32 * MIB);
     }
 
     /** Returns the limit of one lock's holders in a response, which is less than a frame. */
     public long page() {
-        return Math.min(heap / 32, Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4);
+        return Math.min(heap / 48, Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4);
+    }
+
+    /** Returns the limit of the newest changes, which watches read. */
+    public long changes() {
+        return Math.min(heap / 96, ChangeLog.MAX_BYTES);
+    }
+
+    /** Returns the limit of open watches. */
+    public long watches() {
+        return heap / 48;
     }
 
     /** Returns how much of the heap the copy for a snapshot must leave free. */
@@ -87,6 +98,8 @@ public record MemoryPlan(long heap) {
                 + waitingForDisk()
                 + endedRequests()
                 + history()
+                + changes()
+                + watches()
                 + page();
     }
 }

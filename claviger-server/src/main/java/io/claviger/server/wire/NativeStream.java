@@ -61,6 +61,9 @@ public final class NativeStream {
     /** Null until the client is identified. */
     private @Nullable NativeClient client;
 
+    /** Null until the first watch. */
+    private @Nullable NativeWatches watches;
+
     private boolean connectionBound;
     private boolean attached;
     private boolean sessionEnded;
@@ -349,6 +352,9 @@ public final class NativeStream {
             } else if (request instanceof Request.ReportExit report) {
                 next++;
                 client().commandEnded(report);
+            } else if (request instanceof Request.OfWatch watch) {
+                next++;
+                watches().handle(watch);
             } else if (submitted > answered || outbox.hasFullFrame()) {
                 // A question waits while a full frame is unsent. So a client that does not read its answers cannot
                 // cause more long ones.
@@ -445,6 +451,31 @@ public final class NativeStream {
                 this::failed);
     }
 
+    private NativeWatches watches() {
+        if (watches == null) {
+            watches = new NativeWatches(sessions, out.caller(), new WatchTarget());
+        }
+        return watches;
+    }
+
+    private final class WatchTarget implements NativeWatches.Target {
+        @Override
+        public boolean hasRoom() {
+            return out.isReady() && !outbox.hasFullFrame();
+        }
+
+        @Override
+        public void send(Response answer) {
+            add(answer);
+            flushLater();
+        }
+
+        @Override
+        public void interrupt() {
+            finish(false, "this server may no longer be the leader");
+        }
+    }
+
     private NativeClient client() {
         return Objects.requireNonNull(client, "the client is not identified yet");
     }
@@ -489,6 +520,9 @@ public final class NativeStream {
         }
         outbox.sendReady(out);
         reportMemory();
+        if (watches != null) {
+            watches.resume();
+        }
         if (sessionEnded && frames.isEmpty() && submitted == answered) {
             finish(false, "the session has ended");
         }
@@ -524,6 +558,9 @@ public final class NativeStream {
         frames.clear();
         framesBytes = 0;
         pending.clear();
+        if (watches != null) {
+            watches.close();
+        }
         sessions.closed(this);
         if (attached && connectionBound && !sessionEnded) {
             endSession();

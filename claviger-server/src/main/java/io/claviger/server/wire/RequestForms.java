@@ -38,7 +38,12 @@ final class RequestForms {
         if (!allowed || request instanceof Request.Opening) {
             throw new CorruptDataException(request.getClass().getSimpleName() + " is not allowed on this connection");
         }
-        boolean numbered = !(request instanceof Request.Verify || request instanceof Request.ReportExit)
+        if (request instanceof Request.Watch watch && !watch.selection().isValid()) {
+            throw new CorruptDataException("the name of a watch is empty or too long");
+        }
+        boolean numbered = !(request instanceof Request.Verify
+                        || request instanceof Request.ReportExit
+                        || request instanceof Request.OfWatch)
                 && !(request instanceof Apply apply && apply.command() instanceof Command.RenewSession);
         long sequence = request.sequence();
         if (numbered ? sequence < 1 || sequence >= Limits.MAX_NUMBER : sequence != 0) {

@@ -16,27 +16,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemoryPlanTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| ([^|]+) \\| 1/(\\d+)(?:, at most (\\d+) MiB)?");
 
-    private static final Map<String, ToLongFunction<MemoryPlan>> PARTS = Map.of(
-            "locks, sessions",
-            MemoryPlan::state,
-            "records alone",
-            MemoryPlan::records,
-            "responses that",
-            MemoryPlan::replies,
-            "commands and",
-            MemoryPlan::waitingForDisk,
-            "unfinished",
-            MemoryPlan::backlog,
-            "HTTP requests in",
-            MemoryPlan::bodies,
-            "connections",
-            MemoryPlan::connections,
-            "ids of",
-            MemoryPlan::endedRequests,
-            "the holders",
-            MemoryPlan::page,
-            "history",
-            MemoryPlan::history);
+    private static final Map<String, ToLongFunction<MemoryPlan>> PARTS = Map.ofEntries(
+            Map.entry("locks, sessions", MemoryPlan::state),
+            Map.entry("records alone", MemoryPlan::records),
+            Map.entry("responses that", MemoryPlan::replies),
+            Map.entry("commands and", MemoryPlan::waitingForDisk),
+            Map.entry("unfinished", MemoryPlan::backlog),
+            Map.entry("HTTP requests in", MemoryPlan::bodies),
+            Map.entry("connections", MemoryPlan::connections),
+            Map.entry("ids of", MemoryPlan::endedRequests),
+            Map.entry("the holders", MemoryPlan::page),
+            Map.entry("history", MemoryPlan::history),
+            Map.entry("the newest changes", MemoryPlan::changes),
+            Map.entry("watches", MemoryPlan::watches));
 
     @ParameterizedTest
     @ValueSource(longs = {96, 384, 3 << 10, 48 << 10})

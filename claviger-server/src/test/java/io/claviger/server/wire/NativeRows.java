@@ -16,6 +16,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Selection;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
@@ -51,7 +52,7 @@ public final class NativeRows implements PermissionTable.Protocol {
 
     @Override
     public List<Row> rows() {
-        return Stream.of(sessions(), locks(), records(), administration())
+        return Stream.of(sessions(), locks(), records(), watches(), administration())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -128,6 +129,27 @@ public final class NativeRows implements PermissionTable.Protocol {
                     s.owner().apply(Commands.put(job(s), "done"));
                     return new Request.ListRecords(1, DerivedNames.ONCE_PREFIX + s.name(), "", 10);
                 }));
+    }
+
+    private static List<Row> watches() {
+        return List.of(
+                watch("Watch, a record", READ, false, false),
+                watch("Watch, records", READ, false, true),
+                watch("Watch, a lock", LOCK_OR_READ, true, false),
+                watch("Watch, locks", LOCK_OR_READ, true, true),
+                unnumbered(
+                        "Unwatch",
+                        Response.Verified.class,
+                        s -> List.of(new Request.Unwatch(1), new Request.Verify(List.of()))));
+    }
+
+    private static Row watch(String type, Allowed allowed, boolean ofLocks, boolean isPrefix) {
+        return new Row(
+                type,
+                allowed,
+                scene -> send(scene, new Request.Watch(1, new Selection(ofLocks, scene.name(), isPrefix), 0, 0))
+                                instanceof Response.Changes answer
+                        && (!isPrefix || !answer.batch().changes().isEmpty()));
     }
 
     private static List<Row> administration() {

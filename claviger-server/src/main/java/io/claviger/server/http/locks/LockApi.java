@@ -176,7 +176,7 @@ final class LockApi {
                 fields.text("actor", MAX_LABEL_LENGTH));
     }
 
-    private static Wait wait(Context context, Fields fields, String field) {
+    static Wait wait(Context context, Fields fields, String field) {
         long nanos = fields.nanos(field, 0, MAX_WAIT_SECONDS, 0);
         return nanos == 0 ? Wait.NONE : new Wait(nanos, WaitingCall.admission(context));
     }

@@ -158,8 +158,7 @@ final class Outcomes {
             return Problem.NOT_ALLOWED.answer(rejected.denial());
         }
         if (rejected.isAtLimit()) {
-            context.header("Retry-After", LIMIT_PAUSE_SECONDS);
-            return Problem.LIMIT_REACHED.answer(rejected.denial());
+            return atLimit(rejected.denial(), context);
         }
         Rejection reason = rejected.reason();
         return switch (reason) {
@@ -177,6 +176,11 @@ final class Outcomes {
         };
     }
 
+    static Answer atLimit(String message, Context context) {
+        context.header("Retry-After", LIMIT_PAUSE_SECONDS);
+        return Problem.LIMIT_REACHED.answer(message);
+    }
+
     private static Answer deadlock(List<Event.Wait> cycle) {
         JsonObject body =
                 Problem.DEADLOCK.body("the request would wait forever. Take locks in the same order in all jobs");
@@ -192,7 +196,7 @@ final class Outcomes {
     }
 
     /** Returns seconds, rounded down to milliseconds, without needless zeros. */
-    private static BigDecimal seconds(long nanos) {
+    static BigDecimal seconds(long nanos) {
         BigDecimal seconds = BigDecimal.valueOf(nanos / NANOS_PER_MILLI, 3).stripTrailingZeros();
         return seconds.scale() < 0 ? seconds.setScale(0) : seconds;
     }

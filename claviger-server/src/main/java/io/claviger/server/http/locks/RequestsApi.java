@@ -6,6 +6,8 @@ import io.claviger.server.http.route.Api;
 import io.claviger.server.http.route.Bodies;
 import io.claviger.server.http.route.Refusal;
 import io.claviger.server.http.route.Route;
+import io.claviger.server.http.route.UnreadAnswers;
+import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.LockRequests;
 import io.claviger.server.requests.RecordRequests;
 import io.claviger.server.security.Refusals;
@@ -19,17 +21,22 @@ import java.util.stream.Stream;
 public final class RequestsApi implements Api {
     private final LockApi locks;
     private final RecordApi records;
+    private final ChangeApi changes;
 
     /** Creates the API. */
-    public RequestsApi(LockRequests locks, RecordRequests records, Bodies bodies) {
+    public RequestsApi(
+            LockRequests locks, RecordRequests records, ChangeRequests changes, UnreadAnswers unread, Bodies bodies) {
         Calls calls = new Calls(bodies);
         this.locks = new LockApi(locks, calls);
         this.records = new RecordApi(records, calls);
+        this.changes = new ChangeApi(changes, unread);
     }
 
     @Override
     public List<Route> routes() {
-        return Stream.concat(locks.routes().stream(), records.routes().stream()).toList();
+        return Stream.of(locks.routes(), records.routes(), changes.routes())
+                .flatMap(List::stream)
+                .toList();
     }
 
     @Override

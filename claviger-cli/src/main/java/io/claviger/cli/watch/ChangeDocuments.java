@@ -1,0 +1,75 @@
+package io.claviger.cli.watch;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.claviger.Holder;
+import io.claviger.LockChange;
+import io.claviger.cli.kv.StoreJson;
+import io.claviger.cli.output.Json;
+import io.claviger.kv.RecordChange;
+import java.time.Instant;
+import java.util.Locale;
+
+/** Writes the events of a watch as JSON. */
+final class ChangeDocuments {
+    private ChangeDocuments() {}
+
+    static JsonObject of(LockChange change) {
+        if (change instanceof LockChange.Granted granted) {
+            return addHolder(event("granted"), granted.name(), granted.holder());
+        }
+        if (change instanceof LockChange.Ended end) {
+            JsonObject json = addHolder(event("ended"), end.name(), end.holder());
+            json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
+            json.addProperty("held_seconds", Json.seconds(end.held()));
+            json.addProperty("free", end.free());
+            return json;
+        }
+        JsonArray all = new JsonArray();
+        ((LockChange.Snapshot) change)
+                .holders()
+                .forEach((name, holders) ->
+                        holders.forEach(holder -> all.add(addHolder(new JsonObject(), name, holder))));
+        return snapshot("holders", all);
+    }
+
+    static JsonObject of(RecordChange change) {
+        if (change instanceof RecordChange.Put put) {
+            JsonObject json = event("put");
+            json.asMap().putAll(StoreJson.entry(put.entry()).asMap());
+            return json;
+        }
+        if (change instanceof RecordChange.Removed gone) {
+            JsonObject json = event("removed");
+            json.addProperty("key", gone.key());
+            json.addProperty("cause", gone.expired() ? "expired" : "deleted");
+            return json;
+        }
+        JsonArray all = new JsonArray();
+        ((RecordChange.Snapshot) change).entries().forEach(entry -> all.add(StoreJson.entry(entry)));
+        return snapshot("records", all);
+    }
+
+    private static JsonObject snapshot(String field, JsonArray all) {
+        JsonObject json = event("snapshot");
+        json.add(field, all);
+        return json;
+    }
+
+    private static JsonObject event(String type) {
+        JsonObject json = new JsonObject();
+        json.addProperty(
+                "time", Instant.ofEpochMilli(System.currentTimeMillis()).toString());
+        json.addProperty("type", type);
+        return json;
+    }
+
+    private static JsonObject addHolder(JsonObject json, String name, Holder holder) {
+        json.addProperty("name", name);
+        json.addProperty("token", holder.token().value());
+        json.addProperty("permits", holder.permits());
+        json.addProperty("label", holder.label());
+        json.addProperty("actor", holder.actor().orElse(null));
+        return json;
+    }
+}

@@ -1,0 +1,90 @@
+package io.claviger.cli.watch;
+
+import io.claviger.Holder;
+import io.claviger.LockChange;
+import io.claviger.cli.kv.StoreJson;
+import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.kv.Entry;
+import io.claviger.kv.RecordChange;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * Describes the events of a watch for people.
+ *
+ * @param subject the watched name, or a prefix and {@code *}
+ */
+record ChangeLines(String subject) {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
+    private static final int EVENT_COLUMNS = 8;
+    private static final int LONGEST_VALUE = 60;
+
+    List<String> of(LockChange change) {
+        if (change instanceof LockChange.Granted granted) {
+            return List.of(holder("granted", granted.name(), granted.holder()));
+        }
+        if (change instanceof LockChange.Ended end) {
+            return List.of(
+                    line(word(end.cause()), end.name(), who(end.holder()), "after " + LockWords.age(end.held())));
+        }
+        List<String> lines = new ArrayList<>();
+        ((LockChange.Snapshot) change)
+                .holders()
+                .forEach((name, holders) -> holders.forEach(holder -> lines.add(holder("held", name, holder))));
+        lines.add(0, line("snapshot", subject, lines.isEmpty() ? "free" : LockWords.counted(lines.size(), "holder")));
+        return lines;
+    }
+
+    List<String> of(RecordChange change) {
+        if (change instanceof RecordChange.Put put) {
+            return List.of(entry("put", put.entry()));
+        }
+        if (change instanceof RecordChange.Removed gone) {
+            return List.of(line(gone.expired() ? "expired" : "deleted", gone.key()));
+        }
+        List<Entry> entries = ((RecordChange.Snapshot) change).entries();
+        return Stream.concat(
+                        Stream.of(line("snapshot", subject, LockWords.counted(entries.size(), "record"))),
+                        entries.stream().map(entry -> entry("record", entry)))
+                .toList();
+    }
+
+    private static String word(LockChange.Cause cause) {
+        return switch (cause) {
+            case RELEASED, MINIMUM_TIME_ENDED -> "released";
+            case HANDED_OFF -> "adopted";
+            case SESSION_CLOSED -> "closed";
+            case SESSION_EXPIRED, LEASE_EXPIRED -> "expired";
+            case REVOKED -> "revoked";
+        };
+    }
+
+    private static String holder(String event, String name, Holder holder) {
+        return line(event, name, who(holder), "token " + holder.token().value());
+    }
+
+    private static String who(Holder holder) {
+        return holder.label().isEmpty() ? "-" : LockWords.process(holder.label());
+    }
+
+    private static String entry(String event, Entry entry) {
+        String text = StoreJson.text(entry.value());
+        return line(
+                event,
+                entry.key(),
+                "version " + entry.version(),
+                text == null ? "(binary)" : TerminalText.cut(text, LONGEST_VALUE));
+    }
+
+    private static String line(String event, String... details) {
+        return TIME.format(Instant.now()) + "  " + TerminalText.padRight(event, EVENT_COLUMNS) + "  "
+                + TerminalText.of(String.join("  ", details));
+    }
+}

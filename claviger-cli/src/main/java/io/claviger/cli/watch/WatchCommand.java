@@ -1,0 +1,241 @@
+package io.claviger.cli.watch;
+
+import io.claviger.Capability;
+import io.claviger.LockChange;
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.UnavailableException;
+import io.claviger.Watch;
+import io.claviger.cli.command.CliCommand;
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionOptions;
+import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LockNames;
+import io.claviger.cli.kv.StoreArguments;
+import io.claviger.cli.options.Argument;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandLineOnly;
+import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
+import io.claviger.cli.output.Json;
+import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.internal.Durations;
+import io.claviger.kv.RecordChange;
+import io.claviger.spi.Callbacks;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** {@code claviger watch}: prints the state of locks or records, and then each change. */
+@Command(
+        name = "watch",
+        header = {
+            "Print the state of locks or records, and then each change.",
+            "",
+            "  claviger watch nightly                           one lock",
+            "  claviger watch --records --prefix config/        some records",
+            "  claviger watch --until free --wait 10m deploy    wait until a lock is free",
+            ""
+        },
+        usage = "claviger watch [options] (NAME | --prefix PREFIX)",
+        footer = "Exit status: 0 done, 1 not free in time, 123 refused, 125 no server.")
+public final class WatchCommand extends CliCommand {
+    private static final String FREE = "free";
+
+    /** How long the first snapshot may take beyond {@code --wait}. */
+    private static final long SNAPSHOT_SECONDS = 10;
+
+    /** A variable such as CLAVIGER_WAIT is meant for other commands, and must not end a watch. */
+    @CommandLineOnly
+    static final class Asked {
+        @Option(name = "--records", description = "watch records instead of locks")
+        boolean records;
+
+        @Option(name = "--prefix", label = "PREFIX", description = "watch all names that begin so; '' for all")
+        @Nullable
+        String prefix;
+
+        @Option(name = "--until", label = FREE, description = "end when no watched lock has a holder")
+        @Nullable
+        String until;
+
+        @Option(name = "--wait", label = "10m", description = "end after this time")
+        Optional<Duration> limit = Optional.empty();
+    }
+
+    @OptionGroup
+    private final Asked asked = new Asked();
+
+    @Option(name = "--json", description = "print one JSON document for each event")
+    private boolean json;
+
+    @OptionGroup
+    private final ConnectionOptions connection = new ConnectionOptions();
+
+    @OptionGroup
+    private final LiteralOption literal = new LiteralOption();
+
+    @Argument(label = "NAME", optional = true)
+    private @Nullable String name;
+
+    private final CompletableFuture<Void> begun = new CompletableFuture<>();
+    private final CompletableFuture<Integer> status = new CompletableFuture<>();
+
+    /** The watched locks that have holders. Used by the listener only. */
+    private final Set<String> taken = new HashSet<>();
+
+    WatchCommand(CliContext context) {
+        super(context);
+    }
+
+    @Override
+    protected int run() throws InterruptedException {
+        String subject = subject();
+        Connection place = Connection.of(connection, name());
+        try (LockClient client = context.opener().openReader(place);
+                Watch watch = start(client, place, subject)) {
+            context.signals().accept(signal -> status.complete(asked.until == null ? 0 : signal.status()));
+            var unused = watch.ended().exceptionally(failure -> {
+                status.completeExceptionally(failure);
+                return null;
+            });
+            return await();
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof RejectedException refusal) {
+                complain(TerminalText.of(String.valueOf(refusal.getMessage())));
+                return ExitCodes.of(refusal);
+            } else if (failed.getCause() instanceof UnsupportedOperationException
+                    || failed.getCause() instanceof IllegalArgumentException) {
+                throw place.backend()
+                        .badUrl("does not support this: " + failed.getCause().getMessage());
+            }
+            throw Callbacks.thrown(failed);
+        }
+    }
+
+    /** Checks the options, and returns the name or the prefix. */
+    private String subject() {
+        String subject = asked.prefix == null ? name : asked.prefix;
+        if (subject == null || (name != null && asked.prefix != null)) {
+            throw new BadOptionException("give either a NAME or --prefix PREFIX. For all names, use --prefix ''");
+        }
+        if (asked.until != null && !asked.until.equalsIgnoreCase(FREE)) {
+            throw new BadOptionException(
+                    "--until", LockWords.quoted(asked.until) + " is unknown. Use --until free, and --wait for a time");
+        }
+        if (asked.until != null && asked.records) {
+            throw new BadOptionException("--until free is for locks. Remove it or --records");
+        }
+        if (asked.records) {
+            return asked.prefix == null ? StoreArguments.key(subject) : StoreArguments.prefix(subject);
+        }
+        if (asked.prefix == null || !subject.isEmpty()) {
+            LockNames.check(List.of(subject));
+        }
+        return subject;
+    }
+
+    private Watch start(LockClient client, Connection place, String subject) {
+        ChangeLines lines = new ChangeLines(asked.prefix == null ? subject : subject + "*");
+        if (!asked.records) {
+            Consumer<LockChange> listener = change -> {
+                checkFirst(
+                        subject,
+                        change instanceof LockChange.Snapshot all
+                                && all.holders().isEmpty());
+                print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
+                if (asked.until != null && isFreeAfter(change)) {
+                    status.complete(0);
+                }
+                begun.complete(null);
+            };
+            return asked.prefix == null ? client.watch(subject, listener) : client.watchPrefix(subject, listener);
+        }
+        if (!client.capabilities().contains(Capability.KEY_VALUE)) {
+            throw place.backend().noRecords();
+        }
+        Consumer<RecordChange> listener = change -> {
+            checkFirst(
+                    subject,
+                    change instanceof RecordChange.Snapshot all && all.entries().isEmpty());
+            print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
+            begun.complete(null);
+        };
+        return asked.prefix == null
+                ? client.keyValues().watch(subject, listener)
+                : client.keyValues().watchPrefix(subject, listener);
+    }
+
+    /** Refuses a name that looks like a mistake, unless it exists. Its watch would be silent, and its lock always free. */
+    private void checkFirst(String subject, boolean isEmpty) {
+        if (begun.isDone() || !isEmpty || subject.isEmpty()) {
+            return;
+        }
+        if (subject.endsWith("*")) {
+            literal.refuse(
+                    "--prefix",
+                    "* is no wildcard. Use --prefix " + LockWords.quoted(subject.substring(0, subject.length() - 1)));
+        }
+        literal.check(subject);
+    }
+
+    private boolean isFreeAfter(LockChange change) {
+        if (change instanceof LockChange.Snapshot all) {
+            taken.clear();
+            taken.addAll(all.holders().keySet());
+        } else if (change instanceof LockChange.Granted granted) {
+            taken.add(granted.name());
+        } else if (change instanceof LockChange.Ended ended && ended.free()) {
+            taken.remove(ended.name());
+        }
+        return taken.isEmpty();
+    }
+
+    private void print(List<String> lines) {
+        if (!status.isDone()) {
+            lines.forEach(out()::println);
+            // With --until, the status 0 must mean that the lock is free, even if nothing reads the output.
+            if (out().checkError() && asked.until == null) {
+                status.complete(0);
+            }
+        }
+    }
+
+    private int await() throws InterruptedException, ExecutionException {
+        if (asked.limit.isEmpty()) {
+            return status.get();
+        }
+        if (!isDoneWithin(status, asked.limit.get())
+                && !isDoneWithin(CompletableFuture.anyOf(begun, status), Duration.ofSeconds(SNAPSHOT_SECONDS))) {
+            throw new UnavailableException(
+                    "the state could not be read in time. Check the connection with: claviger doctor");
+        }
+        if (status.complete(asked.until == null ? 0 : NOTHING) && asked.until != null) {
+            complain("not free after " + Durations.format(asked.limit.get()));
+        }
+        return status.get();
+    }
+
+    private static boolean isDoneWithin(Future<?> future, Duration time)
+            throws InterruptedException, ExecutionException {
+        try {
+            future.get(time.toNanos(), TimeUnit.NANOSECONDS);
+            return true;
+        } catch (TimeoutException notYet) {
+            return false;
+        }
+    }
+}

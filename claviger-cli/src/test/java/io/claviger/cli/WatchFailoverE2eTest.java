@@ -1,0 +1,63 @@
+package io.claviger.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.LockClient;
+import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.process.ToolProcess;
+import io.claviger.client.RemoteAdmin;
+import io.claviger.kv.Entry;
+import io.claviger.kv.RecordChange;
+import io.claviger.kv.Value;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("full")
+@Timeout(300)
+class WatchFailoverE2eTest {
+    private static final int WRITES = 200;
+
+    @Test
+    void W3_noChangeIsMissingOrRepeatedWhenTheLeaderIsKilled(@TempDir Path folder) throws Exception {
+        try (TestCluster cluster = new TestCluster(folder);
+                Program leader = cluster.startProcess("a", cluster.directory("a"))) {
+            cluster.start("b", "c");
+            String uri = cluster.uri(TestCluster.ALL) + "&session-ttl=5m";
+            try (LockClient watcher = LockClient.connect(uri);
+                    LockClient writer = LockClient.connect(uri);
+                    RemoteAdmin admin = cluster.administer(TestCluster.ALL)) {
+                ToolProcess.until(
+                        "all nodes have joined",
+                        () -> admin.nodes().stream()
+                                        .filter(node -> node.state().matches("(leads|follows).*"))
+                                        .count()
+                                == 3);
+                InJvm lead = InJvm.start(new ClientOpener(), "cluster", "lead", "a", "--url", uri);
+                assertThat(lead.status()).as(lead.err()).isZero();
+                BlockingQueue<RecordChange> seen = new LinkedBlockingQueue<>();
+                watcher.keyValues().watch("key", seen::add);
+                assertThat(seen.take()).isEqualTo(new RecordChange.Snapshot(List.of()));
+
+                List<CompletableFuture<Entry>> writes = new ArrayList<>();
+                for (int i = 0; i < WRITES; i++) {
+                    writes.add(writer.keyValues().putAsync("key", Value.bytes(new byte[] {(byte) i})));
+                    if (i == WRITES / 2) {
+                        leader.send("KILL");
+                    }
+                    Thread.sleep(10);
+                }
+                for (CompletableFuture<Entry> write : writes) {
+                    assertThat(seen.take()).isEqualTo(new RecordChange.Put(write.get()));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,28 @@
+package io.claviger;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A subscription to the changes of locks or records. Thread-safe.
+ *
+ * <p><b>The first event is a snapshot, and so is the event after a gap.</b> Between snapshots, the listener gets every confirmed
+ * change once and in order (SPEC S13). A watch continues over a reconnect, a restart and a new leader; while no server answers, it
+ * is silent. A backend without {@link Capability#PUSHED_CHANGES} is polled twice a second, and each difference is a new snapshot.
+ *
+ * <p>The listener runs on the client's executor, and its calls never overlap. It may block. If it falls too far behind, it gets a
+ * snapshot. Two watches have no common order.
+ *
+ * <p>A watch is information, not a lock: the state may have changed again when the listener runs.
+ */
+public interface Watch extends AutoCloseable {
+    /**
+     * Returns a future that completes when this watch is closed, and fails if it cannot continue. It fails with the exception that the
+     * listener threw, or with a {@link RejectedException}: the client is closed or refused, its identity may not read the name, the server
+     * has too many watches, or a snapshot exceeds 10,000 entries or 4 MiB.
+     */
+    CompletableFuture<Void> ended();
+
+    /** Ends this watch. Does not wait for a call of the listener that is in progress. A second call has no effect. */
+    @Override
+    void close();
+}

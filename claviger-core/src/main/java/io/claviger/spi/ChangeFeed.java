@@ -1,0 +1,23 @@
+package io.claviger.spi;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The source of a watch's events. The client asks again only when its listener has handled the previous ones, so a feed needs no
+ * queue. Thread-safe.
+ *
+ * @param <C> the type of the events
+ */
+public interface ChangeFeed<C> extends AutoCloseable {
+    /**
+     * Asks for the next events, and returns at once. The first event is a snapshot, and so is the one after a gap.
+     *
+     * <p>The future completes when there are events, perhaps on a thread of the backend. It fails only if the watch cannot continue.
+     */
+    CompletableFuture<List<C>> next();
+
+    /** Frees the resources of this feed. Its futures need not complete afterwards. A second call has no effect. */
+    @Override
+    void close();
+}

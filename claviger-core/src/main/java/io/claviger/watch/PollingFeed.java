@@ -1,0 +1,155 @@
+package io.claviger.watch;
+
+import io.claviger.Holder;
+import io.claviger.LockChange;
+import io.claviger.RejectedException;
+import io.claviger.engine.SnapshotSize;
+import io.claviger.kv.Entry;
+import io.claviger.kv.ListOptions;
+import io.claviger.kv.ReadConsistency;
+import io.claviger.kv.RecordChange;
+import io.claviger.spi.Callbacks;
+import io.claviger.spi.ChangeFeed;
+import io.claviger.spi.KeyValueBackend;
+import io.claviger.spi.LockBackend;
+import io.claviger.spi.TimeSource;
+import io.claviger.spi.WatchRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A feed for backends that push no changes. It reads a snapshot again and again, and passes on those that differ. */
+public final class PollingFeed<C> implements ChangeFeed<C> {
+    private final TimeSource time;
+    private final long pauseNanos;
+    private final Supplier<CompletableFuture<C>> query;
+
+    /** Returns the part of a snapshot that counts in a comparison. */
+    private final Function<C, Object> content;
+
+    private volatile @Nullable Object told;
+
+    /** Guarded by this, like the field below. */
+    private boolean closed;
+
+    private TimeSource.@Nullable Timer timer;
+
+    private PollingFeed(
+            TimeSource time, WatchRequest request, Supplier<CompletableFuture<C>> query, Function<C, Object> content) {
+        this.time = time;
+        this.pauseNanos = request.pollEvery().toNanos();
+        this.query = query;
+        this.content = content;
+    }
+
+    /** Returns a feed of the holders of locks. */
+    public static ChangeFeed<LockChange> ofLocks(LockBackend backend, WatchRequest request) {
+        String name = request.name();
+        return new PollingFeed<>(
+                backend.time(),
+                request,
+                () -> request.isPrefix()
+                        ? backend.holdersByPrefix(name, SnapshotSize.MAX_ENTRIES + 1)
+                                .thenApply(PollingFeed::snapshot)
+                        : backend.holders(name).thenApply(holders -> snapshot(Map.of(name, holders))),
+                snapshot -> snapshot);
+    }
+
+    private static LockChange snapshot(Map<String, List<Holder>> locks) {
+        SnapshotSize size = new SnapshotSize();
+        locks.forEach((name, holders) -> holders.forEach(holder -> count(
+                size,
+                name.length()
+                        + holder.label().length()
+                        + holder.actor().orElse("").length())));
+        return new LockChange.Snapshot(locks);
+    }
+
+    /** Returns a feed of records. */
+    public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request) {
+        KeyValueBackend store = backend.keyValues();
+        Supplier<CompletableFuture<List<Entry>>> entries = request.isPrefix()
+                ? () -> list(store, request.name(), "", new ArrayList<>(), new SnapshotSize())
+                : () -> store.get(request.name(), ReadConsistency.CONSISTENT)
+                        .thenApply(found -> found.stream().toList());
+        return new PollingFeed<RecordChange>(
+                backend.time(),
+                request,
+                () -> entries.get().thenApply(RecordChange.Snapshot::new),
+                snapshot -> ((RecordChange.Snapshot) snapshot)
+                        .entries().stream()
+                                .map(entry -> List.of(entry.key(), entry.version(), entry.value()))
+                                .toList());
+    }
+
+    private static CompletableFuture<List<Entry>> list(
+            KeyValueBackend store, String prefix, String after, List<Entry> entries, SnapshotSize size) {
+        return store.list(prefix, new ListOptions(after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT))
+                .thenCompose(page -> {
+                    page.entries()
+                            .forEach(entry -> count(
+                                    size, entry.key().length() + entry.value().length()));
+                    entries.addAll(page.entries());
+                    return page.next()
+                            .map(last -> list(store, prefix, last, entries, size))
+                            .orElseGet(() -> CompletableFuture.completedFuture(entries));
+                });
+    }
+
+    private static void count(SnapshotSize size, int length) {
+        size.add(length);
+        if (!size.fits()) {
+            throw new RejectedException(SnapshotSize.TOO_LARGE);
+        }
+    }
+
+    @Override
+    public CompletableFuture<List<C>> next() {
+        CompletableFuture<List<C>> events = new CompletableFuture<>();
+        if (told == null) {
+            poll(events);
+        } else {
+            pollLater(events);
+        }
+        return events;
+    }
+
+    private void poll(CompletableFuture<List<C>> events) {
+        var unused = CompletableFuture.completedFuture(query)
+                .thenCompose(Supplier::get)
+                .whenComplete((snapshot, failure) -> {
+                    if (failure != null && isPermanent(Callbacks.cause(failure))) {
+                        events.completeExceptionally(failure);
+                    } else if (failure != null || content.apply(snapshot).equals(told)) {
+                        pollLater(events);
+                    } else {
+                        told = content.apply(snapshot);
+                        events.complete(List.of(snapshot));
+                    }
+                });
+    }
+
+    private static boolean isPermanent(Throwable failure) {
+        return failure instanceof RejectedException
+                || failure instanceof IllegalArgumentException
+                || failure instanceof UnsupportedOperationException;
+    }
+
+    private synchronized void pollLater(CompletableFuture<List<C>> events) {
+        if (!closed) {
+            timer = time.schedule(() -> poll(events), pauseNanos);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (timer != null) {
+            timer.cancel();
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.claviger.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ChangeLogTest {
+    private static final Selection RECORDS = new Selection(false, "", true);
+    private static final Selection LOCKS = new Selection(true, "", true);
+    private static final Origin FIRST = Origin.unnumbered(1);
+
+    private final Bench bench = new Bench();
+    private final ChangeLog log = bench.machine().keepChanges(4, ChangeLog.MAX_BYTES);
+
+    @BeforeEach
+    void connect() {
+        bench.connect(1);
+        bench.connect(2);
+    }
+
+    private void put(String key, int bytes) {
+        bench.apply(new Command.PutRecord(
+                FIRST, key, Bytes.copyOf(new byte[bytes]), 0, Command.ANY_VERSION, Optional.empty()));
+    }
+
+    private long now() {
+        return bench.machine().lastIndex();
+    }
+
+    private ChangeBatch after(Selection selection, long position) {
+        return read(log.open(selection, position, () -> {}));
+    }
+
+    private static ChangeBatch read(ChangeCursor cursor) {
+        return cursor.read(name -> true).orElseThrow();
+    }
+
+    @Test
+    void S13_eachPositionAroundTheRingGetsAllLaterChangesOrASnapshot() {
+        long start = now();
+        List<String> keys = List.of("a", "b", "c", "d", "e", "f");
+        keys.forEach(key -> put(key, 1));
+        keys.forEach(key -> bench.apply(new Command.DeleteRecord(FIRST, key, Command.ANY_VERSION, Optional.empty())));
+        for (long position = start - 4; position <= now() + 2; position++) {
+            int behind = (int) (now() - position);
+            boolean kept = behind >= 0 && behind <= 4;
+            List<Change> expected = kept
+                    ? keys.stream()
+                            .skip(6 - behind)
+                            .<Change>map(key -> new Change.Removed(key, false))
+                            .toList()
+                    : List.of();
+            assertThat(after(RECORDS, position))
+                    .as("%d behind", behind)
+                    .isEqualTo(new ChangeBatch(now(), !kept, expected));
+        }
+    }
+
+    @Test
+    void S13_aCommandThatIsKeptOnlyInPartGivesASnapshot_andLocksDisplaceNoRecords() {
+        long start = now();
+        put("record", 1);
+        IntStream.range(0, 5).forEach(i -> bench.acquire(2, "lock " + i, i));
+        bench.end(2);
+        assertThat(after(LOCKS, now() - 1)).isEqualTo(new ChangeBatch(now(), true, List.of()));
+        assertThat(after(RECORDS, start).isSnapshot()).isFalse();
+    }
+
+    @Test
+    void W2_aPositionThatThisEngineHasSkippedGetsASnapshot() {
+        long before = now();
+        bench.apply(new Command.RaiseCounters(before + 100));
+        assertThat(Stream.of(0, 1, 99, 100))
+                .map(more -> after(RECORDS, before + more).isSnapshot())
+                .containsExactly(false, true, true, false);
+    }
+
+    @Test
+    void aChangeWakesExactlyItsCursors_andOtherNamesCauseNoGap() {
+        List<String> woken = new ArrayList<>();
+        for (String name : List.of("", "a", "aa", "ab", "aba", "abc", "abcd", "b")) {
+            read(log.open(new Selection(false, name, true), 0, () -> woken.add(name + "*")));
+            read(log.open(new Selection(false, name, false), 0, () -> woken.add(name)));
+        }
+        ChangeCursor quiet = log.open(new Selection(false, "z", false), 0, () -> {});
+        read(quiet);
+        IntStream.range(0, 10).forEach(i -> put("abc", 1));
+        put("z", 1);
+        assertThat(woken).containsExactlyInAnyOrder("*", "a*", "ab*", "abc*", "abc");
+        assertThat(read(quiet))
+                .matches(batch -> !batch.isSnapshot() && batch.changes().size() == 1);
+    }
+
+    @Test
+    void W4_batchesSnapshotsAndRingsHaveALimitInBytes() {
+        ChangeCursor cursor = log.open(RECORDS, now(), () -> {});
+        IntStream.range(0, 3).forEach(i -> put("k" + i, Limits.MAX_VALUE_BYTES));
+        assertThat(read(cursor).changes()).map(Change::name).containsExactly("k0", "k1");
+        assertThat(read(cursor).changes()).map(Change::name).containsExactly("k2");
+
+        bench.restart();
+        ChangeLog small = bench.machine().keepChanges(100, 2 * 1024 * 1024);
+        IntStream.range(3, 10).forEach(i -> put("k" + i, Limits.MAX_VALUE_BYTES));
+        assertThat(read(small.open(RECORDS, now() - 2, () -> {})).changes()).hasSize(2);
+        assertThat(read(small.open(RECORDS, now() - 3, () -> {})).changes()).hasSize(10);
+        put("one more", Limits.MAX_VALUE_BYTES);
+        assertThat(small.open(RECORDS, 0, () -> {}).read(name -> true)).isEmpty();
+    }
+
+    @Test
+    void aLockIsFreeIfItsWaitersEndWithItsHolder() {
+        bench.acquire(1, "lock", 1);
+        bench.acquire(1, "lock", 2);
+        bench.end(1);
+        assertThat(ends(now() - 1)).containsExactly("SESSION_CLOSED true");
+    }
+
+    @Test
+    void aHandOffARevocationAndAMinimumTimeEndWhenTheHolderLeaves() {
+        bench.acquire(1, "lock", 1);
+        long start = now();
+        bench.apply(new Command.HandOff(FIRST, Bench.key(1), Bench.key(2), 1_000));
+        assertThat(ends(start)).isEmpty();
+        bench.apply(new Command.Adopt(FIRST, Bench.key(2), Bench.key(3), 0, Command.Renewing.BY_KEY, ""));
+        bench.revoke("lock", Command.Urgency.WHEN_SAFE);
+        assertThat(ends(start)).containsExactly("HANDED_OFF false");
+        bench.release(1, 3);
+        assertThat(ends(now() - 1)).containsExactly("REVOKED true");
+
+        bench.apply(new Command.Acquire(
+                FIRST, "lock", Bench.key(4), 1, 1, 0, Command.Waiting.NEVER, Command.Renewing.BY_KEY, "", 1_000));
+        bench.release(1, 4);
+        assertThat(ends(now() - 1)).isEmpty();
+        bench.advance(Duration.ofSeconds(1));
+        bench.tick();
+        assertThat(ends(now() - 1)).containsExactly("MINIMUM_TIME_ENDED true");
+    }
+
+    private Stream<String> ends(long position) {
+        return after(LOCKS, position).changes().stream()
+                .flatMap(change -> change instanceof Change.Ended end
+                        ? Stream.of(end.cause() + " " + end.free())
+                        : Stream.empty());
+    }
+
+    @Test
+    void theChangesAreNoPartOfTheState() {
+        Bench plain = new Bench();
+        plain.connect(1);
+        plain.connect(2);
+        for (Bench each : List.of(bench, plain)) {
+            each.acquire(1, "lock", 1);
+            each.acquire(2, "lock", 2);
+            each.end(1);
+        }
+        assertThat(bench.machine().snapshot()).isEqualTo(plain.machine().snapshot());
+    }
+}

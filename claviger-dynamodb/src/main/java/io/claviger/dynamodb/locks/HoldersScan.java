@@ -1,0 +1,65 @@
+package io.claviger.dynamodb.locks;
+
+import io.claviger.Holder;
+import io.claviger.dynamodb.items.DynalockRecord;
+import io.claviger.dynamodb.items.Item;
+import io.claviger.dynamodb.items.Layout;
+import io.claviger.dynamodb.items.Outcome;
+import io.claviger.dynamodb.items.Table;
+import io.claviger.dynamodb.items.View;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Reads the holders of all names with a prefix, one request at a time. Runs on the client's {@link Loop}. */
+final class HoldersScan {
+    private final DynamoBackend backend;
+    private final Table table;
+    private final String prefix;
+    private final int enough;
+    private final Map<String, List<Holder>> found = new HashMap<>();
+
+    HoldersScan(DynamoBackend backend, Table table, String prefix, int enough) {
+        this.backend = backend;
+        this.table = table;
+        this.prefix = prefix;
+        this.enough = enough;
+    }
+
+    /** Reads the pages after a key; all for an empty one. */
+    CompletableFuture<Map<String, List<Holder>>> after(String key) {
+        return CompletableFuture.completedFuture(key)
+                .thenComposeAsync(
+                        last -> table.list(
+                                prefix,
+                                last,
+                                backend.callNanos(backend.settings().leaseNanos())),
+                        backend::onLoop)
+                .thenComposeAsync(this::read, backend::onLoop);
+    }
+
+    private CompletableFuture<Map<String, List<Holder>>> read(Outcome outcome) {
+        if (outcome instanceof Outcome.Failed failed) {
+            throw HoldersQuery.failure(prefix, failed);
+        }
+        Outcome.Listed page = (Outcome.Listed) outcome;
+        CompletableFuture<Void> read = CompletableFuture.completedFuture(null);
+        for (Item item : page.items()) {
+            String name = item.text(Table.KEY, item.text(DynalockRecord.NAME, ""));
+            if (!name.startsWith(Layout.RESERVED)) {
+                View view = backend.layout().view(Optional.of(item));
+                read = read.thenCompose(done -> new HoldersQuery(backend, name).from(view))
+                        .thenAccept(holders -> {
+                            if (!holders.isEmpty()) {
+                                found.put(name, holders);
+                            }
+                        });
+            }
+        }
+        return read.thenCompose(done -> page.next().isPresent() && found.size() < enough
+                ? after(page.next().get())
+                : CompletableFuture.completedFuture(found));
+    }
+}

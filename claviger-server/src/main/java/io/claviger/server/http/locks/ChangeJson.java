@@ -1,0 +1,59 @@
+package io.claviger.server.http.locks;
+
+import com.google.gson.JsonObject;
+import io.claviger.engine.Change;
+import io.claviger.engine.RecordView;
+import io.claviger.server.http.route.JsonSyntax;
+import java.util.Base64;
+import java.util.Locale;
+
+/** Writes a change, or an entry of a snapshot, as JSON. */
+final class ChangeJson {
+    private ChangeJson() {}
+
+    static JsonObject of(Change change, boolean withType) {
+        JsonObject json = new JsonObject();
+        if (change instanceof Change.Put put) {
+            json.addProperty("type", "put");
+            addRecord(put.record(), json);
+        } else if (change instanceof Change.Removed removed) {
+            json.addProperty("type", "removed");
+            json.addProperty("key", removed.name());
+            json.addProperty("cause", removed.expired() ? "expired" : "deleted");
+        } else if (change instanceof Change.Granted grant) {
+            json.addProperty("type", "granted");
+            addGrant(grant, json);
+        } else if (change instanceof Change.Ended end) {
+            json.addProperty("type", "ended");
+            addGrant(end.grant(), json);
+            json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
+            json.addProperty("held_seconds", Outcomes.seconds(end.heldNanos()));
+            json.addProperty("free", end.free());
+        }
+        if (!withType) {
+            json.remove("type");
+        }
+        return json;
+    }
+
+    private static void addRecord(RecordView record, JsonObject json) {
+        byte[] value = record.value().toArray();
+        json.addProperty("key", record.key());
+        json.addProperty("version", record.version());
+        JsonSyntax.decode(value).ifPresent(text -> json.addProperty("value", text));
+        json.addProperty("value_base64", Base64.getEncoder().encodeToString(value));
+        if (record.leftNanos() != Long.MAX_VALUE) {
+            json.addProperty("ttl_seconds", Outcomes.seconds(record.leftNanos()));
+        }
+    }
+
+    private static void addGrant(Change.Granted grant, JsonObject json) {
+        json.addProperty("name", grant.name());
+        json.addProperty("token", grant.token());
+        json.addProperty("permits", grant.permits());
+        json.addProperty("label", grant.label());
+        if (!grant.actor().isEmpty()) {
+            json.addProperty("actor", grant.actor());
+        }
+    }
+}

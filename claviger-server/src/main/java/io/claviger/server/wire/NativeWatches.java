@@ -1,0 +1,127 @@
+package io.claviger.server.wire;
+
+import io.claviger.server.access.Caller;
+import io.claviger.server.gate.Watches;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** The watches of one connection. An answer is made only when the connection has room for it, so none waits in a queue (W4). */
+final class NativeWatches implements Watches.Owner {
+    private static final int MAX_WATCHES = 1_000;
+
+    /** After this many watches and changes, other tasks of the engine's thread have their turn. */
+    private static final int WORK_PER_TURN = 256;
+
+    private final NativeSessions sessions;
+    private final Caller caller;
+    private final Target target;
+    private final Map<Long, Watches.Watcher> byId = new HashMap<>();
+    private final Set<Watches.Watcher> woken = new LinkedHashSet<>();
+    private boolean scheduled;
+
+    /** The connection. */
+    interface Target {
+        boolean hasRoom();
+
+        void send(Response answer);
+
+        /** Ends the connection, so that the client continues on another one. */
+        void interrupt();
+    }
+
+    NativeWatches(NativeSessions sessions, Caller caller, Target target) {
+        this.sessions = sessions;
+        this.caller = caller;
+        this.target = target;
+    }
+
+    void handle(Request.OfWatch request) {
+        if (request instanceof Request.Unwatch unwatch) {
+            close(unwatch.watch());
+        } else if (request instanceof Request.Watch watch) {
+            Watches.Watcher known = byId.get(watch.watch());
+            if (known == null || !known.continueWith(watch)) {
+                close(watch.watch());
+                open(watch);
+            }
+        }
+    }
+
+    private void open(Request.Watch request) {
+        if (byId.size() < MAX_WATCHES) {
+            byId.put(request.watch(), sessions.gate().watches().open(this, request));
+        } else {
+            target.send(new Response.WatchRefused(
+                    request.watch(),
+                    Response.WatchRefused.Reason.TOO_MANY,
+                    "this client has reached its limit of 1,000 watches. Close some, or watch a prefix"));
+        }
+    }
+
+    @Override
+    public Caller caller() {
+        return caller;
+    }
+
+    @Override
+    public void later(Runnable task) {
+        sessions.later(task);
+    }
+
+    @Override
+    public void wake(Watches.Watcher watcher) {
+        woken.add(watcher);
+        resume();
+    }
+
+    /** Answers the woken watches in a later turn. Must be called when the connection has room again. */
+    void resume() {
+        if (!scheduled && !woken.isEmpty() && target.hasRoom()) {
+            scheduled = true;
+            later(this::answer);
+        }
+    }
+
+    private void answer() {
+        scheduled = false;
+        int work = 0;
+        while (work++ < WORK_PER_TURN && !woken.isEmpty() && target.hasRoom()) {
+            Watches.Watcher watcher = woken.iterator().next();
+            woken.remove(watcher);
+            if (watcher.isInterrupted()) {
+                target.interrupt();
+                return;
+            }
+            Response.OfWatch answer = watcher.read(false).orElse(null);
+            if (answer instanceof Response.Changes changes) {
+                // Even a short snapshot may have read all names.
+                work += changes.batch().isSnapshot()
+                        ? WORK_PER_TURN
+                        : changes.batch().changes().size();
+                target.send(answer);
+            } else if (answer != null) {
+                work += WORK_PER_TURN;
+                close(answer.watch());
+                target.send(answer);
+            }
+        }
+        resume();
+    }
+
+    private void close(long id) {
+        Watches.Watcher watcher = byId.remove(id);
+        if (watcher != null) {
+            watcher.close();
+            woken.remove(watcher);
+        }
+    }
+
+    void close() {
+        List.copyOf(byId.keySet()).forEach(this::close);
+    }
+}

@@ -1,0 +1,190 @@
+package io.claviger.server.http;
+
+import static io.claviger.server.AccessServer.identity;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.claviger.engine.Change;
+import io.claviger.engine.ChangeBatch;
+import io.claviger.engine.Event;
+import io.claviger.engine.Limits;
+import io.claviger.engine.OwnerKey;
+import io.claviger.engine.Selection;
+import io.claviger.server.AccessServer;
+import io.claviger.server.TestConnection;
+import io.claviger.server.gate.Commands;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests watches on a running server with an access file, over HTTP and over the native protocol. */
+@Tag("full")
+class ChangeApiTest {
+    private static final String OPS = identity("ops", "*=admin");
+
+    private AccessServer server;
+    private TestConnection ops;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        server = new AccessServer(directory, OPS, identity("team", "a/*=read"));
+        ops = server.open("ops");
+    }
+
+    @AfterEach
+    void stop() {
+        ops.close();
+        server.close();
+    }
+
+    private JsonObject get(int status, String query) {
+        HttpResponse<String> answer = RouteRow.client(server, "team").send("GET", "/api/v1/changes?" + query, "");
+        assertThat(answer.statusCode()).as("%s: %s", query, answer.body()).isEqualTo(status);
+        return RestClient.json(answer);
+    }
+
+    private JsonObject after(JsonObject previous, String query) {
+        return get(200, query + "&after=" + previous.get("position").getAsString());
+    }
+
+    private static List<String> column(JsonObject answer, String list, String field) {
+        return answer.getAsJsonArray(list).asList().stream()
+                .map(each -> each.getAsJsonObject().get(field).getAsString())
+                .toList();
+    }
+
+    private void put(String... keys) {
+        Stream.of(keys).forEach(key -> ops.apply(Commands.put(key, "é")));
+    }
+
+    @Test
+    void W1_aPollReturnsASnapshotAndThenWaitsForChanges() {
+        put("a/1", "b/1");
+        JsonObject first = get(200, "of=records&prefix=");
+        assertThat(column(first, "snapshot", "value_base64")).containsExactly("w6k=");
+        CompletableFuture<JsonObject> waiting =
+                CompletableFuture.supplyAsync(() -> after(first, "of=records&prefix=&wait=25"));
+        put("b/2");
+        assertThat(column(after(first, "of=records&prefix=&wait=0.2"), "changes", "key"))
+                .isEmpty();
+        assertThat(waiting).isNotDone();
+        put("a/2");
+        assertThat(column(waiting.join(), "changes", "value")).containsExactly("é");
+        ops.apply(Commands.delete("a/1"));
+        assertThat(column(after(waiting.join(), "of=records&prefix="), "changes", "cause"))
+                .containsExactly("deleted");
+
+        JsonObject free = get(200, "of=locks&name=a/lock");
+        OwnerKey key = Commands.key();
+        ops.apply(Commands.acquire("a/lock", key));
+        ops.apply(Commands.release(key));
+        assertThat(column(after(free, "of=locks&name=a/lock"), "changes", "type"))
+                .containsExactly("granted", "ended");
+    }
+
+    @Test
+    void S13_aBadPositionGetsASnapshotOrAnError() {
+        for (String position : List.of("0", "1", "999999999999999999", "1-ffffffffffffffff")) {
+            assertThat(get(200, "of=records&name=a/1&wait=25&after=" + position).has("snapshot"))
+                    .isTrue();
+        }
+        for (String position : List.of("", "null", "-1", "1.5", "%221%22", "9".repeat(19))) {
+            assertThat(get(400, "of=records&name=a/1&after=" + position)
+                            .get("field")
+                            .getAsString())
+                    .isEqualTo("after");
+        }
+        for (String query : List.of(
+                "name=a",
+                "of=keys&name=a",
+                "of=locks",
+                "of=locks&name=",
+                "of=locks&name=a&prefix=a",
+                "of=locks&name=a&wait=31",
+                "of=records&key=a",
+                "of=records&prefix=" + "a".repeat(1_025))) {
+            get(400, query);
+        }
+        IntStream.range(0, 11).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(Limits.MAX_VALUE_BYTES))));
+        assertThat(get(422, "of=records&prefix=").get("message").getAsString()).endsWith("use a longer prefix");
+        assertThat(column(get(200, "of=records&prefix=a/1"), "snapshot", "key")).containsExactly("a/1", "a/10");
+    }
+
+    @Test
+    void W6_newRolesGiveAPrefixASnapshot_andEndTheWatchOfAHiddenName() {
+        put("a/1", "b/1");
+        JsonObject before = get(200, "of=records&prefix=");
+        try (TestConnection prefix = waitingFor(new Selection(false, "", true));
+                TestConnection name = waitingFor(new Selection(false, "a/1", false))) {
+            server.change(OPS, identity("team", "b/*=read"));
+
+            ChangeBatch batch = ((Response.Changes) nextEvent(prefix, new Selection(false, "", true))).batch();
+            assertThat(batch.isSnapshot()).isTrue();
+            assertThat(batch.changes()).map(Change::name).containsExactly("b/1");
+            assertThat(((Response.WatchRefused) nextEvent(name, new Selection(false, "a/1", false))).message())
+                    .startsWith("team may not read 'a/1'");
+            assertThat(column(after(before, "of=records&prefix="), "snapshot", "key"))
+                    .containsExactly("b/1");
+        }
+    }
+
+    private TestConnection waitingFor(Selection selection) {
+        TestConnection team = server.open("team");
+        team.send(new Request.Watch(1, selection, 0, 0));
+        askAgain(team, selection, (Response.Changes) team.next());
+        return team;
+    }
+
+    private static void askAgain(TestConnection client, Selection selection, Response.Changes last) {
+        client.send(new Request.Watch(1, selection, last.batch().position(), last.view()));
+    }
+
+    private static Response nextEvent(TestConnection client, Selection selection) {
+        Response answer = client.next();
+        if (answer instanceof Response.Changes progress && progress.batch().isEmpty()) {
+            askAgain(client, selection, progress);
+            return nextEvent(client, selection);
+        }
+        return answer;
+    }
+
+    @Test
+    void W3_aQuietWatchGetsNewPositions() {
+        try (TestConnection quiet = waitingFor(new Selection(false, "a/1", false))) {
+            long version = ((Event.RecordPut) ops.apply(Commands.put("a/2", ""))).version();
+            assertThat(((Response.Changes) quiet.next()).batch())
+                    .matches(batch -> batch.isEmpty() && batch.position() >= version);
+        }
+    }
+
+    @Test
+    void W6_anIdentityLeavesWatchesToTheOthers() {
+        try (TestConnection team = server.open("team")) {
+            IntStream.range(0, 70).forEach(i -> get(200, "of=locks&prefix="));
+            assertThat(openPrefixWatches(team)).isEqualTo(57);
+            assertThat(get(429, "of=locks&prefix=").get("message").getAsString())
+                    .startsWith("team has reached its share");
+            assertThat(openPrefixWatches(ops)).isEqualTo(7);
+            get(200, "of=locks&name=a/1");
+        }
+    }
+
+    private static long openPrefixWatches(TestConnection client) {
+        return IntStream.range(0, 70)
+                .filter(id -> {
+                    client.send(new Request.Watch(id, new Selection(true, "", true), 0, 0));
+                    return client.next() instanceof Response.Changes;
+                })
+                .count();
+    }
+}
