@@ -15,6 +15,7 @@ final class Clients {
     private final CrashServer server;
     private final CrashLoad load;
     private final Job job;
+    private final Watchers watchers;
     private final ProtocolClients protocols;
     private final Optional<RecordClients> records;
     private long checkedNanos = System.nanoTime();
@@ -42,6 +43,7 @@ final class Clients {
             load.calmDown();
         }
         protocols = new ProtocolClients(server, load);
+        watchers = new Watchers(server.uri(), load);
         records = checker.map(program -> new RecordClients(server, load, program));
     }
 
@@ -85,6 +87,8 @@ final class Clients {
             }
             job.check(patience, load::violation);
             load.checkProgress();
+            watchers.check(
+                    patience, name -> name.startsWith("kept-") || name.startsWith("awaited-") || name.equals("job"));
             if (records.isPresent()) {
                 patience.run("the history", () -> records.get().check(fresh));
             }
@@ -109,5 +113,7 @@ final class Clients {
                 load.checkNoLocksStay(admin, names);
             }
         });
+        watchers.check(server.patience(), name -> true);
+        watchers.close();
     }
 }
