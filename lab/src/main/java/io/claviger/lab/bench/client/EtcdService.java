@@ -33,7 +33,7 @@ final class EtcdService implements LockService {
                 .build();
     }
 
-    private static MethodDescriptor<Empty, Empty> method(String name) {
+    static MethodDescriptor<Empty, Empty> method(String name) {
         MethodDescriptor.Marshaller<Empty> messages = ProtoUtils.marshaller(Empty.getDefaultInstance());
         return MethodDescriptor.newBuilder(messages, messages)
                 .setType(MethodDescriptor.MethodType.UNARY)
@@ -41,14 +41,17 @@ final class EtcdService implements LockService {
                 .build();
     }
 
-    /** Calls a method with the fields 1, 2 and so on. */
-    private Field call(MethodDescriptor<Empty, Empty> method, Field... fields) {
+    /** Returns a message with the fields 1, 2 and so on. */
+    static Empty message(Field... fields) {
         UnknownFieldSet.Builder numbered = UnknownFieldSet.newBuilder();
         for (int i = 0; i < fields.length; i++) {
             numbered.addField(i + 1, fields[i]);
         }
-        Empty request = Empty.newBuilder().setUnknownFields(numbered.build()).build();
-        return ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request)
+        return Empty.newBuilder().setUnknownFields(numbered.build()).build();
+    }
+
+    private Field call(MethodDescriptor<Empty, Empty> method, Field... fields) {
+        return ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, message(fields))
                 .getUnknownFields()
                 .getField(RESULT);
     }
