@@ -1,32 +1,12 @@
-"""A faulty network, a restart, and a failover."""
+"""A faulty network, a restart, and a failover, beyond clients/scenarios.txt."""
 
 import asyncio
 import contextlib
-import threading
 import time
 
 import claviger
 import pytest
 from servers import LIMIT, Server, command, reserved_port, until
-
-
-def test_S7_a_holder_is_told_before_the_next_grant_while_its_renewal_hangs(client, proxy, name):
-    told = threading.Event()
-    with claviger.connect(proxy.url) as cut_off:
-        lease = cut_off.lock(name, ttl=2, on_lost=lambda _: told.set()).acquire()
-        proxy("hold", "TO_SERVER")
-        with client.lock(name):
-            assert told.is_set()
-        proxy("heal")
-        with pytest.raises(claviger.LockLostError, match="no renewal"):
-            lease.release()
-
-
-def test_S7_validity_counts_from_sending(proxy, name):
-    proxy("delay", "TO_CLIENT", 700)
-    with claviger.connect(proxy.url) as slow, slow.lock(name, ttl=100) as lease:
-        assert lease.remaining <= 98 - 0.7
-        proxy("heal")
 
 
 def test_S7_a_suspended_machine_finds_its_validity_ended(client, name, monkeypatch):
@@ -35,29 +15,6 @@ def test_S7_a_suspended_machine_finds_its_validity_ended(client, name, monkeypat
         resumed.setattr(time, "time", lambda: now() + 31)
         assert lease.lost
     assert not lease.valid
-
-
-def test_S8_K4_lost_answers_make_one_grant_and_one_write(server, proxy, name):
-    with claviger.connect(proxy.url) as client:
-        proxy("cutAfter", "TO_CLIENT", 0)
-        with client.lock(name, timeout=0) as lease:
-            assert [holder["token"] for holder in server.state(name)["holders"]] == [lease.token]
-            proxy("cutAfter", "TO_CLIENT", 0)
-        assert server.is_free(name)
-        proxy("cutAfter", "TO_CLIENT", 20)
-        assert client.records.put(name, "a", if_absent=True) == client.records.get(name).version
-        proxy("cutAfter", "TO_CLIENT", 0)
-        assert client.records.delete(name)
-
-
-def test_H4_a_lock_that_ended_unnoticed_is_not_taken_again(server, proxy, name):
-    with claviger.connect(proxy.url) as client:
-        lease = client.lock(name, ttl=3600).acquire()
-        proxy("refuse")
-        proxy("cut")
-        assert server.command("unlock", name, "--all", "--now").returncode == 0
-        proxy("heal")
-        assert lease.lost.wait(LIMIT) and server.is_free(name)
 
 
 def test_K4_an_error_says_whether_the_write_perhaps_happened(client, proxy, name):

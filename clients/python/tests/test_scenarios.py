@@ -1,0 +1,109 @@
+"""Runs clients/scenarios.txt, which describes the steps."""
+
+import asyncio
+import math
+import threading
+import time
+
+import claviger
+import pytest
+from servers import LIMIT, PACKAGE, until
+
+SCENARIOS = [each.splitlines() for each in (PACKAGE.parent / "scenarios.txt").read_text("utf-8").split("\n\n")[1:]]
+
+
+class Steps:
+    def __init__(self, server, proxy, proxied, direct, name, loop):
+        self.server, self.proxy, self.proxied, self.direct = server, proxy, proxied, direct
+        self.name, self.loop = name, loop
+        self.requests, self.leases, self.losses, self.token = {}, {}, set(), 0
+
+    def perform(self, verb, *words):
+        if verb.endswith("Error"):
+            with pytest.raises(getattr(claviger, verb)):
+                self.perform(*words)
+        else:
+            getattr(self, verb)(*words)
+
+    def ask(self, who, *words):
+        options = {key: float(value) for key, value in (word.split("=") for word in words)}
+        client = self.proxied if who < "X" else self.direct
+        lock = client.lock(self.name, on_lost=lambda _: self.losses.add(who), **options)
+
+        async def acquire():
+            return await lock.acquire_async()
+
+        self.requests[who] = asyncio.run_coroutine_threadsafe(acquire(), self.loop)
+
+    def take(self, who, *words):
+        self.ask(who, *words)
+        self.granted(who)
+
+    def granted(self, who):
+        lease = self.leases[who] = self.requests[who].result(LIMIT)
+        assert [each["token"] for each in self.server.state(self.name)["holders"]] == [lease.token]
+        assert lease.token > self.token
+        self.token = lease.token
+
+    def cancel(self, who):
+        assert self.requests[who].cancel()
+        asyncio.run_coroutine_threadsafe(asyncio.sleep(0), self.loop).result(LIMIT)
+
+    def release(self, who):
+        self.leases[who].release()
+
+    def valid(self, who, most=math.inf):
+        assert self.leases[who].valid and self.leases[who].remaining <= float(most)
+
+    def told(self, who):
+        assert who in self.losses
+
+    def lost(self, who):
+        assert self.leases[who].lost.wait(LIMIT)
+
+    def holders(self, count):
+        until(lambda: len(self.server.state(self.name)["holders"]) == int(count))
+
+    def waiters(self, count):
+        until(lambda: self.server.waiters(self.name) == int(count))
+
+    def create(self, who=None):
+        version = self.proxied.records.put(self.name, "a", if_absent=True, guard=who and self.leases[who])
+        assert self.direct.records.get(self.name).version == version
+
+    def delete(self):
+        assert self.proxied.records.delete(self.name)
+
+    def revoke(self):
+        self.server.revoke(self.name)
+
+    def unlock(self):
+        assert self.server.command("unlock", self.name, "--all", "--now").returncode == 0
+
+    def restart(self):
+        self.server.kill()
+        self.server.start()
+        self.server.ready()
+
+    def pause(self, seconds):
+        time.sleep(float(seconds))
+
+
+@pytest.fixture(scope="module")
+def loop():
+    running = asyncio.new_event_loop()
+    thread = threading.Thread(target=running.run_forever)
+    thread.start()
+    yield running
+    running.call_soon_threadsafe(running.stop)
+    thread.join()
+    running.close()
+
+
+@pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda scenario: scenario[0])
+def test_a_scenario(scenario, server, proxy, client, name, loop):
+    with claviger.connect(proxy.url, connect_timeout=LIMIT) as proxied:
+        steps = Steps(server, proxy, proxied, client, name, loop)
+        for line in [*scenario[1:], "proxy heal"]:
+            print(line)
+            steps.perform(*line.split())
