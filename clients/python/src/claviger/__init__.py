@@ -4,9 +4,11 @@
     with client.lock("invoices/42") as lease:
         print(lease.token)
 
-The names in `__all__` are the API, with those of `claviger.testing`. Modules whose names begin with an underscore are internal.
+The names in `__all__` are the API, with those of `claviger.changes` and `claviger.testing`.
+Modules whose names begin with an underscore are internal.
 """
 
+from . import changes
 from ._client import Client, connect
 from ._errors import (
     AccessDeniedError,
@@ -25,6 +27,7 @@ from ._once import Attempt, Once, Outcome
 from ._pool import Pool, PoolLease
 from ._records import Records
 from ._store import Record
+from ._watch import Watch
 
 __version__ = "0.2.0"
 
@@ -48,5 +51,7 @@ __all__ = [
     "Records",
     "RejectedError",
     "UnavailableError",
+    "Watch",
+    "changes",
     "connect",
 ]

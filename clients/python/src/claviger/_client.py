@@ -17,6 +17,9 @@ from ._process import RELEASE_TIMEOUT, Shares
 from ._records import Records
 from ._request import Terms
 from ._values import FileName
+from ._watch import Watch
+from ._watched import WatchedLocks
+from .changes import LockChange
 
 DEFAULT_TTL = 30.0
 MAX_TTL = 604_800
@@ -191,6 +194,17 @@ class Client:
         occurrence = _occurrences.at(scheduled, next)
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
         return Once(lock, self._shares, lambda: occurrence, attempts, watched)
+
+    def watch(self, name: str) -> Watch[LockChange]:
+        """Yields a snapshot of a lock's holders, and then their changes. For `for` and `async for`.
+
+        A watch is information. Only its lease tells a holder of a loss in time.
+        """
+        return Watch(self._shares, WatchedLocks("name", name))
+
+    def watch_prefix(self, prefix: str) -> Watch[LockChange]:
+        """Like `watch`, for all locks whose names begin with a prefix."""
+        return Watch(self._shares, WatchedLocks("prefix", prefix))
 
     def close(self) -> None:
         """Withdraws this process's requests and releases its locks, whose holders see a loss. Blocks for at most 5 s.

@@ -24,7 +24,8 @@ _MAX_IDLE = 16
 # Below the time after which the server closes an idle connection.
 _MAX_IDLE_SECONDS = 25.0
 _RESERVED_SECONDS = 0.5
-_MAX_BODY_BYTES = 4 << 20
+# JSON can make a snapshot of 4 MiB several times as long.
+_MAX_BODY_BYTES = 64 << 20
 
 
 class BrokenExchange(Exception):

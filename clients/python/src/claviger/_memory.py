@@ -5,6 +5,8 @@ Its leases never expire: their holders are in this process, and renew them.
 
 from __future__ import annotations
 
+import base64
+import collections
 import itertools
 import json
 import math
@@ -20,6 +22,9 @@ from ._url import Server
 
 _READ_WRITE_CAPACITY = 2**31 - 1
 _PAGE = 50
+_KEPT_CHANGES = 4096
+# A watch looks this often for records and minimum hold times that have ended.
+_EXPIRY_INTERVAL = 0.05
 
 
 class _Reply(NamedTuple):
@@ -42,16 +47,25 @@ class _Request:
     capacity: int
     permits: int
     token: int = 0
+    granted_at: float = 0
     kept_until: float = 0
+    cause: str = ""
     has_ended: bool = False
     """An ended grant stays for its minimum hold time."""
     changed: Pending[None] = field(default_factory=lambda: Pending(_background.workers()))
+
+    def described(self) -> dict[str, Any]:
+        fields = self.fields
+        return {"name": fields["name"], "token": self.token, "permits": self.permits, "label": fields["label"]}
 
 
 class _Record(NamedTuple):
     value: bytes
     version: int
     ends: float
+
+    def described(self, key: str) -> dict[str, Any]:
+        return {"key": key, "version": self.version, "value_base64": base64.b64encode(self.value).decode()}
 
 
 class Memory:
@@ -65,12 +79,17 @@ class Memory:
         self._deleted: set[str] = set()
         self._locks: dict[str, list[_Request]] = {}
         self._records: dict[str, _Record] = {}
+        self._position = 1
+        self._changes: collections.deque[tuple[int, str, str, object]] = collections.deque(maxlen=_KEPT_CHANGES)
+        self._changed: Pending[None] | None = None
 
     def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
         sent, (path, _, query) = Instant.now(), call.path.partition("?")
         parameters = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
         if call.secret:
             reply = self._request_call(call, "unused" in parameters)
+        elif path == "changes":
+            reply = self._watch(call, parameters)
         else:
             with self._mutex:
                 reply = {"record": self._record, "records": self._list, "lock": self._lock}[path](call, parameters)
@@ -81,7 +100,7 @@ class Memory:
         pass
 
     def forget_after_fork(self) -> None:
-        self._mutex = _native.mutex()
+        self._mutex, self._changed = _native.mutex(), None
 
     def advance(self, seconds: float) -> None:
         with self._mutex:
@@ -103,7 +122,7 @@ class Memory:
         with self._mutex:
             for request in self._settle(name):
                 if request.token in tokens:
-                    self._end(request, unused=True)
+                    self._end(request, unused=True, cause="revoked")
 
     def _now(self) -> float:
         return steady() + self.skipped
@@ -181,10 +200,11 @@ class Memory:
         self._end(request, unused)
         return _Reply(204)
 
-    def _end(self, request: _Request, unused: bool) -> None:
+    def _end(self, request: _Request, unused: bool, cause: str = "released") -> None:
         request.has_ended = True
         if unused:
             request.kept_until = 0
+        request.cause = "minimum_time_ended" if request.kept_until > self._now() else cause
         self._tell(request)
         waiting = [each for each in self._settle(request.fields["name"]) if not each.token]
         if waiting and request.kept_until:
@@ -192,15 +212,21 @@ class Memory:
 
     def _settle(self, name: str) -> list[_Request]:
         """Grants in order what is free, and returns the holders and waiters."""
-        now = self._now()
-        queue = [each for each in self._locks.pop(name, ()) if not each.has_ended or each.kept_until > now]
+        now, queue = self._now(), []
+        for each in self._locks.pop(name, ()):
+            if not each.has_ended or each.kept_until > now:
+                queue.append(each)
+            elif each.token:
+                end = {"type": "ended", "cause": each.cause, "held_seconds": now - each.granted_at}
+                self._note("locks", name, {**end, **each.described()})
         taken = 0
         for request in queue:
             taken += request.permits
             if not request.token:
                 if taken > request.capacity:
                     break
-                request.token = next(self._numbers)
+                request.token, request.granted_at = next(self._numbers), now
+                self._note("locks", name, {"type": "granted", **request.described()})
                 request.kept_until = now + request.fields.get("at_least_seconds", 0)
                 self._tell(request)
         if queue:
@@ -211,6 +237,45 @@ class Memory:
         changed, request.changed = request.changed, Pending(_background.workers())
         changed.set()
 
+    def _note(self, of: str, name: str, change: object) -> None:
+        self._position += 1
+        self._changes.append((self._position, of, name, change))
+        changed, self._changed = self._changed, None
+        if changed is not None:
+            changed.set()
+
+    def _watch(self, call: Call, parameters: dict[str, str]) -> _Reply:
+        def matches(name: str) -> bool:
+            return name == parameters["name"] if "name" in parameters else name.startswith(parameters["prefix"])
+
+        of, after, until = parameters["of"], int(parameters["after"]), steady() + call.wait
+        while True:
+            with self._mutex:
+                # The snapshot comes first, because it ends what has expired.
+                if of == "records":
+                    keys = sorted(filter(matches, self._records))
+                    items = [record.described(key) for key in keys if (record := self._unexpired(key))]
+                else:
+                    names = sorted(filter(matches, self._locks))
+                    items = [each.described() for name in names for each in self._settle(name) if each.token]
+                if after < self._position - len(self._changes):
+                    return _Reply(200, {"position": str(self._position), "snapshot": items})
+                changes = [it for at, kind, name, it in self._changes if at > after and kind == of and matches(name)]
+                if changes or steady() >= until:
+                    return _Reply(200, {"position": str(self._position), "changes": changes})
+                after = self._position
+                changed = self._changed = self._changed or Pending(_background.workers())
+            changed.wait(_EXPIRY_INTERVAL)
+
+    def _unexpired(self, key: str) -> _Record | None:
+        if key in self._records and self._records[key].ends <= self._now():
+            self._remove(key, "expired")
+        return self._records.get(key)
+
+    def _remove(self, key: str, cause: str) -> None:
+        if self._records.pop(key, None):
+            self._note("records", key, {"type": "removed", "key": key, "cause": cause})
+
     def _lock(self, _: Call, parameters: dict[str, str]) -> _Reply:
         holders = [{"token": each.token} for each in self._settle(parameters["name"]) if each.token]
         return _Reply(200, {"lock": {"holders": holders}})
@@ -220,13 +285,12 @@ class Memory:
         keys = sorted(
             key for key, each in self._records.items() if key.startswith(prefix) and key > after and each.ends > now
         )
-        return _Reply(200, {"records": [{"key": key} for key in keys[:_PAGE]], "more": len(keys) > _PAGE})
+        page = [{"key": key, "version": self._records[key].version} for key in keys[:_PAGE]]
+        return _Reply(200, {"records": page, "more": len(keys) > _PAGE})
 
     def _record(self, call: Call, parameters: dict[str, str]) -> _Reply:
         key, now = parameters["key"], self._now()
-        record = self._records.get(key)
-        if record is not None and record.ends <= now:
-            record = None
+        record = self._unexpired(key)
         if call.method == "GET":
             return _NO_RECORD if record is None else _Reply(200, record.value, f'"{record.version}"')
         for name, token in urllib.parse.parse_qsl(call.headers.get("Claviger-Fence", "")):
@@ -237,9 +301,10 @@ class Memory:
             state = f"has the version {record.version}" if record else "does not exist"
             return _error(412, "version_mismatch", f"the record {state}")
         if call.method == "DELETE":
-            self._records.pop(key, None)
+            self._remove(key, "deleted")
             return _NO_RECORD if record is None else _Reply(204)
         record = self._records[key] = _Record(
             call.body or b"", next(self._numbers), now + float(parameters.get("ttl", math.inf))
         )
+        self._note("records", key, {"type": "put", **record.described(key)})
         return _Reply(204, b"", f'"{record.version}"')

@@ -30,7 +30,7 @@ _LOG_TIMEOUT = 5.0
 
 
 class Member(Protocol):
-    """A request that ends with its client."""
+    """A request or a watch that ends with its client."""
 
     ended: Pending[None]
 
@@ -107,6 +107,10 @@ class Shares:
             # An exit handler of the application runs after that of the package.
             share = self._by_workers[workers] = Share(self)
         return share
+
+    @property
+    def is_closed(self) -> bool:
+        return self._closed
 
     def check_open(self) -> None:
         if self._closed:

@@ -12,11 +12,13 @@ from ._arguments import Duration
 from ._lease import Lease
 from ._process import Shares
 from ._store import MAX_KEY_LENGTH, MAX_VALUE_BYTES, Guard, Record, Store
+from ._watch import Watch
+from ._watched import WatchedRecords
+from .changes import RecordChange
 
 T = TypeVar("T")
 
 _MAX_NUMBER = 2**53 - 1
-_OWN_PREFIX = ".claviger/"
 
 
 class Records:
@@ -65,6 +67,14 @@ class Records:
         prefix begins with `.claviger/`. For the next page after `limit` records, pass the last key as `after`.
         """
         return run(self._shares, _list(prefix, after, limit))
+
+    def watch(self, prefix: str = "") -> Watch[RecordChange]:
+        """Yields a snapshot of the records of `list`, and then their changes. For `for` and `async for`."""
+        return Watch(self._shares, WatchedRecords("prefix", prefix))
+
+    def watch_key(self, key: str) -> Watch[RecordChange]:
+        """Like `watch`, for one key."""
+        return Watch(self._shares, WatchedRecords("key", key))
 
     async def get_async(self, key: str) -> Record | None:
         """Like `get`, for a coroutine."""
@@ -146,8 +156,7 @@ def _list(prefix: object, after: object, limit: object) -> Callable[[Store], lis
     most = None if limit is None else _arguments.count("limit", limit, 2**31 - 1)
 
     def read(store: Store) -> list[Record]:
-        shows_own = start.startswith(_OWN_PREFIX)
-        keys = (key for key in store.keys(start, last) if shows_own or not key.startswith(_OWN_PREFIX))
+        keys = (key for key, _ in store.versions(start, last))
         return list(itertools.islice(filter(None, map(store.get, keys)), most))
 
     return read

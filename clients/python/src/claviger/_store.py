@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import re
 import urllib.parse
@@ -19,6 +20,8 @@ MAX_VALUE_BYTES = 384 * 1024
 
 # The server keeps the result of a write for 60 s (H6). A later copy would write again.
 _MAX_REPEAT_SECONDS = 45.0
+_OWN_PREFIX = ".claviger/"
+_LOCKS_PER_PAGE = 50
 
 Guard = tuple[str, int]
 """The name of a lock, and the token of a grant."""
@@ -49,7 +52,7 @@ class Store:
 
     def get(self, key: str) -> Record | None:
         failed = f"cannot read the record {key!r}"
-        answer = self._send(failed, Call("GET", _path(key)), self._limit)
+        answer = self.read(failed, Call("GET", _path(key)))
         if _is_absent(answer):
             return None
         version = _version(answer)
@@ -74,24 +77,41 @@ class Store:
             raise answer.refusal(failed, changes=True)
         return answer.status == 204
 
-    def keys(self, prefix: str, after: str) -> Iterator[str]:
+    def versions(self, prefix: str, after: str) -> Iterator[tuple[str, int]]:
+        """Yields the key and the version of each listed record."""
         failed = f"cannot list the records that begin with {prefix!r}"
         while self.is_needed:
-            answer = self._send(failed, Call("GET", f"records?q={_quoted(prefix)}&after={_quoted(after)}"), self._limit)
-            keys = _members(answer, answer.fields.get("records"), "key", str, failed)
-            yield from keys
-            if not keys or not answer.fields.get("more"):
+            answer = self.read(failed, Call("GET", f"records?q={_quoted(prefix)}&after={_quoted(after)}"))
+            page = _objects(answer, answer.fields.get("records"), "key", str, failed)
+            yield from ((each["key"], each["version"]) for each in page if is_listed(each["key"], prefix))
+            if not page or not answer.fields.get("more"):
                 return
-            after = keys[-1]
+            after = page[-1]["key"]
 
-    def tokens(self, name: str) -> list[int]:
-        """Returns the tokens of up to 100 holders of a lock."""
+    def lock_names(self, prefix: str) -> Iterator[str]:
+        failed = f"cannot list the locks that begin with {prefix!r}"
+        for page in itertools.count(1):
+            answer = self.read(failed, Call("GET", f"locks?sort=name&page={page}&q={_quoted(prefix)}"))
+            locks = _objects(answer, answer.fields.get("locks"), "name", str, failed)
+            yield from (each["name"] for each in locks if each["name"].startswith(prefix))
+            found = answer.fields.get("found")
+            if not isinstance(found, int) or page * _LOCKS_PER_PAGE >= found:
+                return
+
+    def holders(self, name: str) -> list[dict[str, Any]]:
+        """Returns up to 100 holders of a lock."""
         failed = f"cannot read the holders of the lock {name!r}"
-        answer = self._send(failed, Call("GET", f"lock?name={_quoted(name)}"), self._limit)
+        answer = self.read(failed, Call("GET", f"lock?name={_quoted(name)}"))
         lock = answer.fields.get("lock")
         if lock is None and answer.status == 200 and answer.text("name"):
             return []
-        return _members(answer, lock.get("holders") if isinstance(lock, dict) else None, "token", int, failed)
+        return _objects(answer, lock.get("holders") if isinstance(lock, dict) else None, "token", int, failed)
+
+    def tokens(self, name: str) -> list[int]:
+        return [each["token"] for each in self.holders(name)]
+
+    def read(self, failed: str, call: Call) -> Answer:
+        return self._send(failed, call, self._limit)
 
     def _write(self, failed: str, call: Call) -> Answer:
         answer = self._send(failed, call, min(self._limit, _MAX_REPEAT_SECONDS))
@@ -109,6 +129,11 @@ class Store:
             return transport.send(failed, lambda: call, within, since=since, needed=lambda: self.is_needed)
         finally:
             self._since = steady()
+
+
+def is_listed(key: str, prefix: str) -> bool:
+    """The records of jobs and pools appear only if the prefix asks for them."""
+    return prefix.startswith(_OWN_PREFIX) or not key.startswith(_OWN_PREFIX)
 
 
 def _quoted(text: str) -> str:
@@ -130,11 +155,11 @@ def _write_headers(version: int | None, guard: Guard | None) -> dict[str, str]:
     return headers
 
 
-def _members(answer: Answer, objects: object, name: str, kind: type, failed: str) -> list[Any]:
-    """Returns one member of each object in a list of the answer."""
+def _objects(answer: Answer, objects: object, name: str, kind: type, failed: str) -> list[dict[str, Any]]:
+    """Returns a list of the answer, whose objects must have a member."""
     if answer.status == 200 and isinstance(objects, list):
         if all(isinstance(each, dict) and isinstance(each.get(name), kind) for each in objects):
-            return [each[name] for each in objects]
+            return objects
     raise answer.refusal(failed)
 
 

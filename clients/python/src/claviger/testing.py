@@ -40,7 +40,7 @@ class _MemoryShares(Shares):
 
 
 class MemoryServer:
-    """Locks, pools, records and jobs that the clients of one process share. Thread-safe.
+    """Locks, pools, records, watches and jobs that the clients of one process share. Thread-safe.
 
     It has no roles and no limits, and a forked child gets a copy of its own. As a context manager, it closes its clients.
     """
