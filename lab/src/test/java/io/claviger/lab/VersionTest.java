@@ -19,6 +19,8 @@ class VersionTest {
     private static final String SCRIPT = "deploy/set-version";
     private static final List<String> WITH_VERSION = List.of(
             "README.md",
+            "clients/node/package.json",
+            "clients/node/package-lock.json",
             "clients/python/src/claviger/__init__.py",
             "deploy/helm/Chart.yaml",
             "deploy/helm/values.yaml");

@@ -1,0 +1,96 @@
+import type { Instant } from './clock';
+import { AccessDeniedError, RejectedError } from './errors';
+import type { Server } from './url';
+
+export const NOTHING = 'Nothing was changed';
+export const PERHAPS = 'The change perhaps happened';
+
+// JSON.parse would round these numbers. Within a string, the quotation marks are escaped and cannot match.
+const EXACT = /([{,]\s*"(?:token|version)"\s*:\s*)(\d+)/g;
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export function fieldsOf(value: unknown): Fields {
+  return typeof value === 'object' && value !== null ? (value as Fields) : {};
+}
+
+export function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : '';
+}
+
+/** Returns a token or a version. */
+export function serialOf(value: unknown): bigint | undefined {
+  return typeof value === 'string' && /^\d+$/.test(value) ? BigInt(value) : undefined;
+}
+
+/** The answer of a server, or of a proxy in front of it. */
+export class Answer {
+  /** Whether an earlier copy of the call may have reached a server. */
+  repeated = false;
+  #fields?: Fields;
+
+  constructor(
+    readonly server: Server,
+    readonly status: number,
+    readonly body: Buffer,
+    readonly etag: string,
+    /** The time just before this copy of the call was sent. Validity counts from it. */
+    readonly sent: Instant,
+    /** Texts that no message may show. */
+    private readonly secrets: readonly (string | undefined)[],
+  ) {}
+
+  /** The JSON object in the body. It is empty for any other body. */
+  get fields(): Fields {
+    try {
+      return (this.#fields ??= fieldsOf(JSON.parse(this.body.toString().replace(EXACT, '$1"$2"'))));
+    } catch {
+      return (this.#fields = {});
+    }
+  }
+
+  /** The code of Claviger's error. The errors of proxies and other programs have none. */
+  get code(): string {
+    return textOf(this.fields.code);
+  }
+
+  get reason(): string {
+    const text =
+      (this.code ? textOf(this.fields.message) || this.code : textOf(this.fields.error)) ||
+      `HTTP status ${this.status}`;
+    return this.secrets
+      .reduce<string>((rest, secret) => (secret ? rest.replaceAll(secret, '…') : rest), text)
+      .replace(/\.$/, '');
+  }
+
+  /** Returns a list in the fields of a successful answer. */
+  objects(list: unknown, failed: string): Fields[] {
+    if (this.status !== 200 || !Array.isArray(list)) throw this.refusal(failed);
+    return list.map(fieldsOf);
+  }
+
+  /** Returns the error for an answer that the caller does not expect. `failed` begins its message. */
+  refusal(failed: string, changes = false): RejectedError {
+    const maybeApplied = changes && (this.repeated || this.status < 300 || this.status === 500);
+    const kind = this.status === 401 || this.status === 403 ? AccessDeniedError : RejectedError;
+    return new kind(`${failed}: ${this.#cause()}. ${maybeApplied ? PERHAPS : NOTHING}`, {
+      code: this.code,
+      maybeApplied,
+    });
+  }
+
+  #cause(): string {
+    const { name } = this.server;
+    if (this.status === 401) {
+      const inJob = process.env.CLAVIGER_LOCK ? '. Within a job, claviger run removes CLAVIGER_PASSWORD' : '';
+      return `${name} needs the right password. Pass passwordFile, or set CLAVIGER_PASSWORD_FILE${inJob}`;
+    }
+    if (this.code || (this.status === 403 && this.fields.error)) return this.reason;
+    if (this.status >= 300 && this.status < 400)
+      return `${name} redirects the call, and the client follows no redirect. Use the final URL`;
+    return (
+      `${name} answers with HTTP status ${this.status}, but not as Claviger's API.` +
+      " Check that the URL names the HTTP port of a current 'claviger serve'"
+    );
+  }
+}

@@ -1,0 +1,225 @@
+/** A setting that is absent comes from the URL's options, or else from its variable, such as `CLAVIGER_PASSWORD_FILE`. */
+export interface ConnectOptions {
+  password?: string;
+  passwordFile?: string;
+  /** Uses TLS with Node's CAs. `https://` and each of the following files imply it. */
+  tls?: boolean;
+  /** A PEM file with the CAs to trust instead. */
+  tlsCa?: string;
+  /** A PEM file with a client certificate. */
+  tlsCert?: string;
+  tlsKey?: string;
+  /** How others see this client. The default names the user, the host, the process and the program. */
+  label?: string;
+  /** How long calls are repeated until a server has answered for the first time. Default: 5 s. */
+  connectTimeoutMs?: number;
+  /** How long they are repeated after that, for example during a restart. Default: 45 s. */
+  reconnectTimeoutMs?: number;
+}
+
+export interface Abortable {
+  /** Ends the call, which rejects with the signal's reason. It withdraws a waiter, but does not affect a holder. */
+  signal?: AbortSignal;
+}
+
+export interface LeaseOptions extends Abortable {
+  /** How long to wait before `LockBusyError`. 0 is a single try. Default: no limit. */
+  timeoutMs?: number;
+  /** How long the lock stays taken after its last renewal, from 1 s to 7 days. Default: 30 s. */
+  ttlMs?: number;
+  /** The time limit of the work. The holder then sees a loss, but the lock stays taken until it is released. */
+  atMostMs?: number;
+}
+
+export interface PoolOptions extends LeaseOptions {
+  /** How long the lock stays taken after its grant, even if it is released earlier. */
+  atLeastMs?: number;
+  /** The name of the job. The server refuses a request that would deadlock with other named jobs. */
+  actor?: string;
+}
+
+export interface LockOptions extends PoolOptions {
+  /** The permits of a semaphore. */
+  capacity?: number;
+  /** The number of permits to take. Default: 1. */
+  permits?: number;
+  /** The side of a reader-writer lock. */
+  mode?: 'read' | 'write';
+}
+
+/** A grant, which the client renews until its release. */
+export interface Lease extends AsyncDisposable {
+  readonly name: string;
+  /** The fencing token. It is greater than that of every earlier grant. For JSON, use `String(token)`. */
+  readonly token: bigint;
+  /** Is aborted with a `LockLostError` when the work must stop. */
+  readonly signal: AbortSignal;
+  /** Whether the holder may work. It reads the clock, so it is right after a blocked event loop too. */
+  readonly valid: boolean;
+  /** How long the holder may work without another renewal. */
+  readonly remainingMs: number;
+  /** Throws `LockLostError` unless the lease is valid. */
+  check(): void;
+  /** Waits up to 5 s for the server. The first call rejects with `LockLostError` if the lock was lost. */
+  release(): Promise<void>;
+}
+
+/** The lease of an item. Its name and its token are those of the item's own lock. */
+export interface PoolLease extends Lease {
+  readonly item: string;
+}
+
+export type Work<L, T> = (lease: L) => T | PromiseLike<T>;
+
+/** A pool of named items. Its methods work like those of `Client`, and each holder gets the first free item. */
+export interface Pool {
+  withItem<T>(work: Work<PoolLease, T>, options?: PoolOptions): Promise<T>;
+  acquire(options?: PoolOptions): Promise<PoolLease>;
+  tryAcquire(options?: PoolOptions): Promise<PoolLease | undefined>;
+}
+
+export interface JobOptions extends LeaseOptions {
+  /** The attempts that all callers share. Default: 3. */
+  attempts?: number;
+}
+
+export interface ScheduleOptions extends JobOptions {
+  /** False for a job that need not run each time. Metrics and `claviger once check` leave it out. */
+  watched?: boolean;
+}
+
+export interface PeriodOptions extends ScheduleOptions {
+  /** A time zone such as `Europe/Paris`. Default: that of the process. Hours are always in UTC. */
+  zone?: string;
+}
+
+export type Period = 'hour' | 'day' | 'week' | 'month';
+
+/** The argument of a task. If `number` is above 1, a part of the work may be done. */
+export interface Attempt {
+  readonly number: number;
+  readonly key: string;
+  readonly lease: Lease;
+  /** The signal of the lease. */
+  readonly signal: AbortSignal;
+}
+
+export interface Outcome {
+  /** Whether the task has run in this call. */
+  readonly ran: boolean;
+  readonly key: string;
+  /** The string or bytes of up to 64 KiB that the successful task has returned, here or elsewhere. */
+  readonly result: Uint8Array | undefined;
+  /** The result, decoded as UTF-8. */
+  readonly text: string | undefined;
+}
+
+/** A job that succeeds once for each key. A crash between the end of its task and the last write repeats the task. */
+export interface Job {
+  /** For a job of a period, the key of the current period. */
+  readonly key: string;
+  /**
+   * Waits for the job's lock, and makes one attempt unless the job has succeeded. If it resolves, the job has succeeded.
+   * Otherwise it rejects with the task's error, `AttemptsExhaustedError`, or an error of locks and records.
+   */
+  run(task: (attempt: Attempt) => unknown): Promise<Outcome>;
+  /** Deletes the record of the run, and returns whether there was one. Rejects while an attempt is running. */
+  forget(): Promise<boolean>;
+}
+
+export interface StoredRecord {
+  readonly key: string;
+  readonly value: Uint8Array;
+  /** The value, decoded as UTF-8. */
+  readonly text: string;
+  /** Greater than the version of every earlier write of the key. */
+  readonly version: bigint;
+}
+
+export interface DeleteOptions extends Abortable {
+  /** Rejects with `ConflictError` unless the record has this version. An explicit `undefined` is refused. */
+  ifVersion?: bigint;
+  /** Rejects with `LockLostError` unless this lease is held. Another process passes its name and its token. */
+  guard?: { readonly name: string; readonly token: bigint | string };
+}
+
+export interface PutOptions extends DeleteOptions {
+  /** Rejects with `ConflictError` if the record exists. */
+  ifAbsent?: boolean;
+  /** The record expires this long after the write. */
+  ttlMs?: number;
+}
+
+export interface ListOptions extends Abortable {
+  /** The last key of the previous page. */
+  after?: string;
+  limit?: number;
+}
+
+/** The first change of a watch is a snapshot, and so is the change after a gap (W1). */
+export type RecordChange =
+  | { readonly type: 'snapshot'; readonly records: StoredRecord[] }
+  | { readonly type: 'put'; readonly record: StoredRecord }
+  | { readonly type: 'removed'; readonly key: string; readonly expired: boolean };
+
+export interface Holder {
+  /** The name of the lock. */
+  readonly name: string;
+  readonly token: bigint;
+  readonly permits: number;
+  readonly label: string;
+}
+
+/** Like `RecordChange`, for the holders of locks. A watch is information: only `lease.signal` protects a holder. */
+export type LockChange =
+  | { readonly type: 'snapshot'; readonly holders: Holder[] }
+  | { readonly type: 'granted'; readonly holder: Holder }
+  | { readonly type: 'ended'; readonly holder: Holder; readonly cause: string; readonly heldMs: number };
+
+/** The key-value store. A write takes effect once, however often it is sent. An aborted one perhaps took effect. */
+export interface Records {
+  get(key: string, options?: Abortable): Promise<StoredRecord | undefined>;
+  /** Returns the new version. */
+  put(key: string, value: string | Uint8Array, options?: PutOptions): Promise<bigint>;
+  /** Returns whether the record existed. */
+  delete(key: string, options?: DeleteOptions): Promise<boolean>;
+  /** Reads each record by itself, in the order of the keys. Claviger's own appear only under a prefix in `.claviger/`. */
+  list(prefix?: string, options?: ListOptions): Promise<StoredRecord[]>;
+  /** Yields the records of `list`, and then their changes, until the client closes. It continues over any outage. */
+  watch(prefix?: string, options?: Abortable): AsyncIterableIterator<RecordChange>;
+  /** Like `watch`, for one key. */
+  watchKey(key: string, options?: Abortable): AsyncIterableIterator<RecordChange>;
+}
+
+/** A client of one server or cluster. Locks are not reentrant: each call is a request of its own. */
+export interface Client extends AsyncDisposable {
+  readonly records: Records;
+  /** Holds a lock until the work has settled. Rejects with `LockLostError` after a loss, whatever the work did. */
+  withLock<T>(name: string, work: Work<Lease, T>, options?: LockOptions): Promise<T>;
+  /** Waits for a lock. Release it with `await using` or in a `finally` block. */
+  acquire(name: string, options?: LockOptions): Promise<Lease>;
+  /** Like `acquire`, but `timeoutMs` defaults to 0, and a taken lock gives `undefined`. */
+  tryAcquire(name: string, options?: LockOptions): Promise<Lease | undefined>;
+  /** Yields the holders of a lock, and then their changes, until the client closes. It continues over any outage. */
+  watch(name: string, options?: Abortable): AsyncIterableIterator<LockChange>;
+  /** Like `watch`, for all locks whose names begin with a prefix. */
+  watchPrefix(prefix: string, options?: Abortable): AsyncIterableIterator<LockChange>;
+  /** Describes a pool of up to 256 items. While it is in use, all callers must name the same items. */
+  pool(name: string, items: readonly string[]): Pool;
+  /** Describes a job that succeeds once for a key, such as a version. */
+  once(name: string, key: string, options?: JobOptions): Job;
+  /** Like `once`, with the current period as the key. */
+  oncePer(name: string, period: Period, options?: PeriodOptions): Job;
+  /**
+   * Like `once`, for a time of the caller's scheduler. It has the keys of `claviger run --once-per SCHEDULE`.
+   *
+   * @param scheduled the time for which the run was planned. It must be the same on all hosts, so never `new Date()`.
+   * @param next the time of the following run. A call waits until then at most.
+   */
+  onceAt(name: string, scheduled: Date, next: Date, options?: ScheduleOptions): Job;
+  /**
+   * Withdraws waiters, ends watches, and aborts the signals of holders. Running jobs may finish. Then it waits for the
+   * releases, by default for 5 s at most. A lease from `acquire` that is not released by then ends with its ttl.
+   */
+  close(options?: { timeoutMs?: number }): Promise<void>;
+}

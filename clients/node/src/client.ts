@@ -1,0 +1,47 @@
+import type { Client, Lease, LockOptions } from './api';
+import * as check from './check';
+import { Context } from './context';
+import { Grant } from './grant';
+import { createJobs } from './jobs';
+import { Handle, handOut, hold, unlessBusy } from './lease';
+import { createPool } from './pool';
+import { createRecords } from './records';
+import type { Settings } from './settings';
+import { LOCK_OPTIONS, termsOf } from './terms';
+import { watch } from './watch';
+import { WatchedLocks } from './watched';
+
+const CLOSE_TIMEOUT_MS = 5000;
+
+/** The state stays in this closure, so a logged client shows no password and no id of a request. */
+export function createClient(settings: Settings): Client {
+  const context = new Context(settings);
+
+  async function acquire(name: string, options: LockOptions = {}, timeoutMs?: number): Promise<Lease> {
+    const grant = await Grant.acquire(context, termsOf(name, options, LOCK_OPTIONS, timeoutMs));
+    return handOut(context, grant, new Handle(grant));
+  }
+
+  return {
+    ...createJobs(context),
+    records: createRecords(context),
+    async withLock(name, work, options = {}) {
+      check.work(work);
+      const grant = await Grant.acquire(context, termsOf(name, options, LOCK_OPTIONS));
+      return hold(context, grant, new Handle(grant), work);
+    },
+    acquire: (name, options) => acquire(name, options),
+    tryAcquire: (name, options) => acquire(name, options, 0).catch(unlessBusy),
+    watch: (name, options) => watch(context, new WatchedLocks(name, false), options),
+    watchPrefix: (prefix, options) => watch(context, new WatchedLocks(prefix, true), options),
+    pool(name, items, ...more: unknown[]) {
+      if (more.length > 0) throw new TypeError('pool takes only a name and items. Pass options to withItem or acquire');
+      return createPool(context, name, items);
+    },
+    async close(options = {}) {
+      check.options(options, ['timeoutMs']);
+      return context.close(check.millis('timeoutMs', options.timeoutMs ?? CLOSE_TIMEOUT_MS));
+    },
+    [Symbol.asyncDispose]: () => context.close(CLOSE_TIMEOUT_MS),
+  };
+}

@@ -1,0 +1,115 @@
+// Describes jobs that succeed once, however many hosts start them.
+import type { Client, Job, ScheduleOptions } from './api';
+import * as check from './check';
+import type { Context } from './context';
+import { ConflictError, RejectedError } from './errors';
+import { quote, warnOnce } from './messages';
+import { type Occurrence, PERIODS, at, ofHour, ofPeriod } from './occurrences';
+import { decode, recordKey } from './runs';
+import { Store } from './store';
+import { LEASE_OPTIONS, termsOf } from './terms';
+import { type Plan, Turn } from './turn';
+import { Zone } from './zones';
+
+const DEFAULT_ATTEMPTS = 3;
+/** A mistaken key would silently run a job again, or never again. It keeps its meaning, as in the other clients. */
+const MISTAKES: [RegExp, string][] = [
+  [
+    /^\s*(per[ -])?((hour|week|month)(ly)?|day|daily)\s*$/i,
+    'runs it once, and never again. For each period, use oncePer',
+  ],
+  [
+    /\$[{(A-Za-z_]|\{\{|%[A-Za-z_]{3,}%|undefined|\b(null|NaN|Invalid Date)\b|\[object /,
+    'looks like a variable that was not set or replaced, so the job may never run again',
+  ],
+  [
+    /^\s|\s$|[\p{Cc}\p{Cf}]/u,
+    'has a space at an end or an invisible character, so the job also runs for the key without it',
+  ],
+  [/^(["']).*\1$/, 'has quotation marks, so the job also runs for the key without them'],
+];
+
+export function createJobs(context: Context): Pick<Client, 'once' | 'oncePer' | 'onceAt'> {
+  return {
+    once(name, key, options = {}) {
+      check.text('key', key, check.MAX_KEY_LENGTH);
+      const job = createJob(context, name, options, [], () => key);
+      const mistake = MISTAKES.find(([pattern]) => pattern.test(key));
+      if (mistake) warnOnce(`the key ${quote(key)} of the job ${quote(name)} ${mistake[1]}`);
+      return job;
+    },
+
+    oncePer(name, period, options = {}) {
+      const unit = check.text('period', period, Infinity).trim().toLowerCase();
+      if (!PERIODS.includes(unit))
+        throw new RangeError(
+          `period must be hour, day, week or month, but it is ${quote(period)}. For a schedule, use onceAt`,
+        );
+      const zone = options.zone === undefined ? undefined : Zone.named(options.zone);
+      return createJob(context, name, options, ['watched', 'zone'], () =>
+        unit === 'hour' ? ofHour(Date.now()) : ofPeriod(unit, Date.now(), zone ?? Zone.ofProcess(name)),
+      );
+    },
+
+    onceAt(name, scheduled, next, options = {}) {
+      const occurrence = at(scheduled, next);
+      const job = createJob(context, name, options, ['watched'], () => occurrence);
+      if (scheduled.getUTCMilliseconds() !== 0) {
+        warnOnce(
+          `the job ${quote(name)} has a time with milliseconds. Pass the planned time, not the current one, or each host may run it`,
+        );
+      }
+      return job;
+    },
+  };
+}
+
+function createJob(
+  context: Context,
+  name: string,
+  options: ScheduleOptions,
+  known: string[],
+  current: () => string | Occurrence,
+): Job {
+  const terms = termsOf(name, options, [...LEASE_OPTIONS, 'attempts', ...known]);
+  const maxAttempts = check.count('attempts', options.attempts ?? DEFAULT_ATTEMPTS);
+  const watched = check.flag('watched', options.watched ?? true);
+  function plan(): Plan {
+    const own = current();
+    return {
+      maxAttempts,
+      watched,
+      ...(typeof own === 'string' ? { key: own, occurrence: undefined } : { key: own.key, occurrence: own }),
+    };
+  }
+  recordKey(name, plan().key);
+  return {
+    get key() {
+      return plan().key;
+    },
+    async run(task, ...more: unknown[]) {
+      check.work(task);
+      if (more.length > 0) throw new TypeError('run takes only the task. Pass options to once, oncePer or onceAt');
+      return new Turn(context, terms, plan()).run(task);
+    },
+    async forget() {
+      context.checkUsable();
+      return forget(new Store(context.transport, 'records', terms.cancel), name, plan().key);
+    },
+  };
+}
+
+async function forget(store: Store, name: string, key: string): Promise<boolean> {
+  const refusal = (state: string): Error =>
+    new RejectedError(
+      `${quote(name)} with the key ${quote(key)} ${state}, so it was not forgotten. Try again when the attempt has ended`,
+    );
+  const record = await store.get(recordKey(name, key));
+  if (!record) return false;
+  const run = decode(record);
+  if (run?.state === 'running' && (await store.tokens(name)).some(token => !run.token || token === run.token))
+    throw refusal('is running');
+  return store.delete(record.key, { version: record.version }).catch((failure: unknown) => {
+    throw failure instanceof ConflictError ? refusal('has just changed') : failure;
+  });
+}

@@ -1,0 +1,106 @@
+// The periods and scheduled times of jobs, as `io.claviger.once.Occurrence` defines them (O5, O7).
+import { types } from 'node:util';
+import * as check from './check';
+import { DAY_MS, HOUR_MS, MAX_DURATION_MS } from './clock';
+import { Zone } from './zones';
+
+export const PERIODS = ['hour', 'day', 'week', 'month'];
+const MAX_DELAY_MS = 300_000;
+const RETENTION_MS = 35 * DAY_MS;
+
+/** One period or scheduled time. Times are milliseconds since 1970. An unknown schedule or zone is empty. */
+export interface Occurrence {
+  readonly key: string;
+  readonly schedule: string;
+  readonly zone: string;
+  readonly start: number;
+  readonly next: number;
+  readonly due: number;
+  readonly retentionMs?: number;
+}
+
+export function at(scheduled: Date, following: Date): Occurrence {
+  const [start, next] = [wholeSecond('scheduled', scheduled), wholeSecond('next', following)];
+  const gap = next - start;
+  if (gap <= 0)
+    throw new RangeError(`next must be at least a second after ${iso(start, 19)}Z, but it is ${iso(next, 19)}Z`);
+  // One gap says little about nights and weekends, so far more than 30 gaps are kept.
+  const retentionMs = Math.min(MAX_DURATION_MS, Math.max(DAY_MS, 45 * gap, Math.min(1440 * gap, RETENTION_MS)));
+  const key = `${iso(start, start % 60_000 ? 19 : 16)}Z`;
+  return { key, schedule: '', zone: '', start, next, due: next + Math.min(MAX_DELAY_MS, gap / 2), retentionMs };
+}
+
+export function ofHour(now: number): Occurrence {
+  const start = now - (now % HOUR_MS);
+  const next = start + HOUR_MS;
+  return {
+    key: `${iso(now, 13)}Z`,
+    schedule: 'hour',
+    zone: '',
+    start,
+    next,
+    due: next + HOUR_MS,
+    retentionMs: RETENTION_MS,
+  };
+}
+
+/** Returns the day, week or month that contains a time. */
+export function ofPeriod(period: string, now: number, zone: Zone): Occurrence {
+  const local = new Date(now + zone.offset(now));
+  const [year, month, day] = [local.getUTCFullYear(), local.getUTCMonth(), local.getUTCDate()];
+  const monday = day - ((local.getUTCDay() + 6) % 7);
+  const first = (later: number): number =>
+    period === 'month'
+      ? Date.UTC(year, month + later)
+      : Date.UTC(year, month, period === 'day' ? day + later : monday + 7 * later);
+  return {
+    key: period === 'week' ? weekOf(first(0)) : iso(first(0), period === 'day' ? 10 : 7),
+    schedule: period,
+    zone: zone.name,
+    start: zone.startOf(first(0)),
+    next: zone.startOf(first(1)),
+    due: zone.startOf(first(2)),
+    retentionMs: period === 'month' ? 62 * DAY_MS : RETENTION_MS,
+  };
+}
+
+/** Returns the time until the next scheduled time, or one gap if that has passed already (O8). */
+export function waitLimitMs({ schedule, start, next }: Occurrence, now: number): number {
+  return PERIODS.includes(schedule) ? Infinity : next - (now < next ? now : start);
+}
+
+/** Returns whether two hosts are known to disagree about the keys of a job. */
+export function contradict(one: Occurrence, other: Occurrence): boolean {
+  if (!one.schedule || !other.schedule) {
+    const overlap = one.start !== other.start && one.start < other.next && other.start < one.next;
+    return overlap || PERIODS.includes(one.schedule) !== PERIODS.includes(other.schedule);
+  }
+  if (one.schedule !== other.schedule) return true;
+  return (
+    Boolean(one.zone && other.zone) &&
+    one.zone !== other.zone &&
+    !Zone.find(one.zone)?.agrees(Zone.find(other.zone), one.start)
+  );
+}
+
+export function describe({ schedule, zone, key }: Occurrence): string {
+  return (schedule || `the scheduled time ${key}`) + (zone && ` in ${zone}`);
+}
+
+/** A week belongs to the year of its Thursday. */
+function weekOf(monday: number): string {
+  const thursday = monday + 3 * DAY_MS;
+  const year = new Date(thursday).getUTCFullYear();
+  return `${year}-W${String(1 + Math.floor((thursday - Date.UTC(year, 0)) / (7 * DAY_MS))).padStart(2, '0')}`;
+}
+
+function iso(time: number, length: number): string {
+  return new Date(time).toISOString().slice(0, length);
+}
+
+function wholeSecond(what: string, time: unknown): number {
+  if (!types.isDate(time)) throw check.wrongType(what, 'a Date', time);
+  if (!(time.getTime() >= 0 && time.getUTCFullYear() <= 9998))
+    throw new RangeError(`${what} must be a valid Date in the years 1970 to 9998`);
+  return time.getTime() - time.getUTCMilliseconds();
+}

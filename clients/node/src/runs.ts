@@ -1,0 +1,88 @@
+// The record of a job's run. Java, Python and `claviger run --once` read and write the same keys and fields.
+import { serialOf } from './answer';
+import type { StoredRecord } from './api';
+import * as check from './check';
+import { quote } from './messages';
+import type { Occurrence } from './occurrences';
+import { segment } from './store';
+
+const PREFIX = '.claviger/once/';
+const FORMAT = '1';
+const STATES = ['running', 'succeeded', 'failed', 'abandoned'];
+
+/** The last attempt under a key. */
+export interface Run {
+  readonly state: string;
+  readonly attempts: number;
+  readonly host: string;
+  readonly token: bigint;
+  readonly startedMs: number;
+  readonly durationMs?: number;
+  readonly result?: Buffer;
+  /** Like the fields below, it only serves the check, so `decode` does not read it. */
+  readonly maxAttempts?: number;
+  readonly deadlineMs?: number;
+  readonly watched?: boolean;
+  readonly occurrence?: Occurrence;
+}
+
+export function recordKey(name: string, key: string): string {
+  if (!check.text('key', key, check.MAX_KEY_LENGTH).trim()) {
+    throw new RangeError(
+      `the key of the job ${quote(name)} must not be blank. Pass a text that identifies the run, such as v42`,
+    );
+  }
+  check.text('name and key together', name + segment(key), check.MAX_KEY_LENGTH - PREFIX.length - 1);
+  return `${PREFIX}${name}/${segment(key)}`;
+}
+
+/** No run has a blank key. */
+export function summaryKey(name: string): string {
+  return `${PREFIX}${name}/ `;
+}
+
+/** Returns undefined if the record is damaged or comes from a newer version. */
+export function decode(record: StoredRecord): Run | undefined {
+  const fields = new URLSearchParams(record.text);
+  const [state = '', host, result] = [fields.get('state')?.toLowerCase(), fields.get('host'), fields.get('result')];
+  const [attempts, token, started, duration] = ['attempts', 'token', 'started_ms', 'duration_ms'].map(name =>
+    serialOf(fields.get(name)),
+  );
+  if (fields.get('format') !== FORMAT || !STATES.includes(state) || !/^[\w-]*={0,2}$/.test(result ?? ''))
+    return undefined;
+  if (!attempts || host === null || token === undefined || started === undefined) return undefined;
+  return {
+    state,
+    attempts: Number(attempts),
+    host,
+    token,
+    startedMs: Number(started),
+    durationMs: duration === undefined ? undefined : Number(duration),
+    result: result === null ? undefined : Buffer.from(result, 'base64url'),
+  };
+}
+
+export function encode({ occurrence, ...run }: Run): string {
+  const fields = {
+    format: FORMAT,
+    state: run.state,
+    attempts: run.attempts,
+    host: run.host,
+    token: run.token,
+    started_ms: run.startedMs,
+    duration_ms: run.durationMs,
+    // Node's base64url lacks the padding, which Python requires.
+    result: run.result?.toString('base64').replaceAll('+', '-').replaceAll('/', '_'),
+    max_attempts: run.maxAttempts,
+    deadline_ms: run.deadlineMs,
+    watched: run.watched ? undefined : 'false',
+    schedule: occurrence?.schedule,
+    zone: occurrence?.zone,
+    scheduled_ms: occurrence?.start,
+    next_ms: occurrence?.next,
+    due_ms: occurrence?.due,
+  };
+  const encoded = new URLSearchParams();
+  for (const [name, value] of Object.entries(fields)) if (value !== undefined) encoded.append(name, String(value));
+  return String(encoded);
+}

@@ -1,0 +1,122 @@
+// Combines the options of `connect`, those of the URL, and the variables. The first source wins.
+import { hostname, userInfo } from 'node:os';
+import { basename } from 'node:path';
+import { type SecureContext, createSecureContext } from 'node:tls';
+import type { ConnectOptions } from './api';
+import * as check from './check';
+import { type Server, type Url, parseUrl } from './url';
+import * as values from './values';
+
+const CONNECT_TIMEOUT_MS = 5000;
+const RECONNECT_TIMEOUT_MS = 45_000;
+/** The option of the URL and the variable of each setting. */
+const SOURCES = {
+  password: ['', 'CLAVIGER_PASSWORD'],
+  passwordFile: ['password-file', 'CLAVIGER_PASSWORD_FILE'],
+  tls: ['tls', 'CLAVIGER_TLS'],
+  tlsCa: ['ca', 'CLAVIGER_TLS_CA'],
+  tlsCert: ['cert', 'CLAVIGER_TLS_CERT'],
+  tlsKey: ['key', 'CLAVIGER_TLS_KEY'],
+  label: ['label', 'CLAVIGER_LABEL'],
+  connectTimeoutMs: ['connect-timeout', 'CLAVIGER_CONNECT_TIMEOUT'],
+} as const;
+
+export interface Settings {
+  readonly servers: readonly Server[];
+  readonly tls: SecureContext | undefined;
+  readonly password: string | undefined;
+  readonly label: string;
+  readonly connectTimeoutMs: number;
+  readonly reconnectTimeoutMs: number;
+}
+
+/** The value of a setting, and the name under which the user gave it. Only URLs and variables give a `text`. */
+type Given = { name: string; value: unknown; text?: string } | undefined;
+
+export function readSettings(given: unknown, options: ConnectOptions): Settings {
+  check.options(options, [...Object.keys(SOURCES), 'reconnectTimeoutMs']);
+  const url = parseUrl(urlText(given), variable('CLAVIGER_HTTP_PORT'));
+  const [label] = firstSource(options, url, 'label');
+  const [timeout] = firstSource(options, url, 'connectTimeoutMs');
+  return {
+    servers: url.servers,
+    tls: tlsOf(url.scheme, firstSource(options, url, 'tls', 'tlsCa', 'tlsCert', 'tlsKey')),
+    password: passwordOf(firstSource(options, url, 'password', 'passwordFile')),
+    label: label ? check.text(label.name, label.value, check.MAX_LABEL_LENGTH) : defaultLabel(),
+    connectTimeoutMs: timeout
+      ? check.millis(timeout.name, timeout.text ? values.duration(timeout.name, timeout.text) : timeout.value, 1)
+      : CONNECT_TIMEOUT_MS,
+    reconnectTimeoutMs: check.millis('reconnectTimeoutMs', options.reconnectTimeoutMs ?? RECONNECT_TIMEOUT_MS, 1),
+  };
+}
+
+function variable(name: string): string | undefined {
+  const value = process.env[name] ?? '';
+  return (name === 'CLAVIGER_PASSWORD' ? value : values.clean(value)) || undefined;
+}
+
+function urlText(url: unknown = variable('CLAVIGER_URL')): string {
+  // There is no default: client.yaml may send the command line to another server, with other locks.
+  if (url === undefined)
+    throw new RangeError('no server is named. Pass a URL such as http://HOST:3145, or set CLAVIGER_URL');
+  return [url]
+    .flat()
+    .map(each => check.text('url', each instanceof URL ? each.href : each, Infinity))
+    .join(',');
+}
+
+/** Returns settings that belong together, all from the first source that has one of them. */
+function firstSource(options: ConnectOptions, url: Url, ...keys: (keyof typeof SOURCES)[]): Given[] {
+  const ofText = (name: string, text?: string): Given => (text ? { name, value: text, text } : undefined);
+  const sources: Given[][] = [
+    keys.map(name => (options[name] === undefined ? undefined : { name, value: options[name] })),
+    keys.map(key => ofText(`the URL's option ${SOURCES[key][0]}`, url.options.get(SOURCES[key][0]))),
+    keys.map(key => ofText(SOURCES[key][1], variable(SOURCES[key][1]))),
+  ];
+  return sources.find(source => source.some(Boolean)) ?? [];
+}
+
+function passwordOf([password, file]: Given[]): string | undefined {
+  if (password && file) throw new RangeError(`${file.name} cannot be combined with ${password.name}`);
+  return file
+    ? values.passwordOfFile(file.name, file.value)
+    : password && values.password(password.name, password.value);
+}
+
+function tlsOf(scheme: string, given: Given[]): SecureContext | undefined {
+  const [tls, ...files] = given;
+  const names = given.flatMap(each => each?.name ?? []).join(' and ');
+  const isImplied = scheme === 'https' || files.some(Boolean);
+  const isWanted = tls?.text ? values.boolean(tls.name, tls.text) : check.flag('tls', tls?.value ?? isImplied);
+  if (!isWanted && isImplied)
+    throw new RangeError(`TLS is turned off, but https:// or a file asks for it. Check ${names}`);
+  if (!isWanted) return undefined;
+  if (scheme === 'http')
+    throw new RangeError(`the URL begins with http://, but TLS is set by ${names}. Write https://, or pass tls: false`);
+  const [ca, cert, key] = files.map(each => {
+    const content = each && values.file(each.name, each.value);
+    if (each && !content?.includes('-----BEGIN ')) throw new RangeError(`${each.name} names a file that is not PEM`);
+    return content;
+  });
+  if (!cert !== !key) throw new RangeError('a client certificate needs both tlsCert and tlsKey');
+  try {
+    // As on the command line, the file of CAs may hold the server's own certificate.
+    return createSecureContext({ ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: ca !== undefined });
+  } catch {
+    throw new RangeError(
+      `cannot use ${names}. The certificate and the key must belong together, and the key must not be encrypted`,
+    );
+  }
+}
+
+/** Returns a label in the form of the Java client's, such as `ada@db1 pid 4711 backup.js`. */
+function defaultLabel(): string {
+  let user = '';
+  try {
+    user = `${userInfo().username.replace(/\s+/g, '_')}@`;
+  } catch {
+    // A container may run under a user without a name.
+  }
+  const label = `${user}${hostname()} pid ${process.pid} ${basename(process.argv[1] ?? 'node')}`;
+  return label.slice(0, check.MAX_LABEL_LENGTH).toWellFormed();
+}

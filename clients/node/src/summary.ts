@@ -1,0 +1,106 @@
+// The summary of a periodic job: its newest run and its last success, as `io.claviger.once.JobHistory` reads them.
+import { DAY_MS, HOUR_MS, MAX_DURATION_MS } from './clock';
+import type { Grant } from './grant';
+import { quote, warn } from './messages';
+import { type Occurrence, contradict, describe } from './occurrences';
+import { type Run, encode, summaryKey } from './runs';
+import { Store } from './store';
+import type { Transport } from './transport';
+
+const FORMAT = '1';
+const RETENTION_MS = 400 * DAY_MS;
+const PATIENCE_MS = 10_000;
+const MAX_CLOCK_DIFFERENCE_MS = HOUR_MS;
+
+/** A run in a summary. */
+interface Copy extends Occurrence {
+  readonly text: string;
+  readonly host: string;
+  readonly hasSucceeded: boolean;
+  readonly place: number;
+}
+
+/** Keeps the summary up to date during one call, under the job's lock. A failure is only a warning (O12). */
+export class Summary {
+  readonly #store: Store;
+  readonly #key: string;
+  #before?: Copy[];
+
+  constructor(
+    transport: Transport,
+    private readonly guard: Grant,
+    private readonly own: Occurrence,
+  ) {
+    this.#store = new Store(transport, 'jobs', undefined, PATIENCE_MS);
+    this.#key = summaryKey(guard.name);
+  }
+
+  /** Warns if the last run had another schedule (O9), and adds the run. */
+  async begin(run: Run): Promise<void> {
+    const { guard, own } = this;
+    try {
+      const record = await this.#store.get(this.#key);
+      const fields = new URLSearchParams(record?.text);
+      const names = fields.get('format') === FORMAT ? ['run', 'success'] : [];
+      const before = names.flatMap(name => copyOf(fields.get(`${name}_key`), fields.get(name) ?? ''));
+      const last = newest(before);
+      if (last && contradict(own, last)) {
+        warn(
+          `the job ${quote(guard.name)} has ${quote(describe(own))} here, but its last run on ${quote(last.host)} had` +
+            ` ${quote(describe(last))}. Give all hosts the same schedule and time zone, or the job may run twice`,
+        );
+      }
+      if (run.watched) this.#before = before;
+      else if (record) await this.#store.delete(this.#key, { guard });
+      if (!(run.state === 'succeeded' && last?.hasSucceeded && last.due === own.due)) await this.update(run);
+    } catch (failure) {
+      this.#warn(failure);
+    }
+  }
+
+  /** Adds a state of the run. Without one, it takes back an attempt that has not started. */
+  async update(run?: Run): Promise<void> {
+    if (!this.#before) return;
+    const { guard, own } = this;
+    const added = run ? copyOf(own.key, encode({ ...run, result: undefined })) : [];
+    const last = newest([...added, ...this.#before.filter(each => !run || each.key !== own.key)]);
+    const success = newest([...added, ...this.#before].filter(each => each.hasSucceeded));
+    try {
+      if (last) {
+        const earlier = success && success !== last && { success_key: success.key, success: success.text };
+        const fields = new URLSearchParams({ format: FORMAT, run_key: last.key, run: last.text, ...earlier });
+        const ttlMs = Math.min(MAX_DURATION_MS, RETENTION_MS + Math.max(0, last.due - Date.now()));
+        await this.#store.put(this.#key, String(fields), { guard }, ttlMs);
+      } else {
+        await this.#store.delete(this.#key, { guard });
+      }
+    } catch (failure) {
+      this.#warn(failure);
+    }
+  }
+
+  #warn(failure: unknown): void {
+    const job = quote(this.guard.name);
+    warn(
+      `the summary of the job ${job} was not written, so its check relies on the records of its runs: ${String(failure)}`,
+    );
+  }
+}
+
+/** Returns nothing for a damaged text. */
+function copyOf(key: string | null, text: string): Copy[] {
+  const fields = Object.fromEntries(new URLSearchParams(text));
+  const { schedule = '', zone = '', host = '' } = fields;
+  const [start, next, due] = [Number(fields.scheduled_ms), Number(fields.next_ms), Number(fields.due_ms)];
+  // A late repetition does not become the newest run.
+  const place = Math.min(Math.max(Number(fields.started_ms), start), next - 1);
+  if (key === null || !Number.isFinite(place + due)) return [];
+  return [{ key, text, host, schedule, zone, start, next, due, place, hasSucceeded: fields.state === 'succeeded' }];
+}
+
+/** A run from the future would hide all others, so it counts as the oldest. */
+function newest(copies: Copy[]): Copy | undefined {
+  const future = Date.now() + MAX_CLOCK_DIFFERENCE_MS;
+  const sorted = copies.toSorted((a, b) => b.place - a.place || Number(b.key > a.key) - Number(b.key < a.key));
+  return sorted.find(each => each.place < future) ?? sorted[0];
+}

@@ -1,0 +1,58 @@
+import type { LockOptions } from './api';
+import * as check from './check';
+import { DAY_MS, MAX_DURATION_MS } from './clock';
+import { Cancellation } from './waiting';
+
+const DEFAULT_TTL_MS = 30_000;
+const MAX_TTL_MS = 7 * DAY_MS;
+
+export const LEASE_OPTIONS = ['timeoutMs', 'ttlMs', 'atMostMs', 'signal'];
+export const POOL_OPTIONS = [...LEASE_OPTIONS, 'atLeastMs', 'actor'];
+export const LOCK_OPTIONS = [...POOL_OPTIONS, 'capacity', 'permits', 'mode'];
+
+/** The checked arguments of a request. They are the same in each of its calls (H2). */
+export interface Terms extends Omit<LockOptions, 'signal'> {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly timeoutMs: number;
+  /** How long a single try waits for a server, if it is a part of a longer wait. */
+  readonly patienceMs?: number;
+  readonly cancel: Cancellation | undefined;
+}
+
+export function termsOf(
+  name: string,
+  options: LockOptions,
+  known: readonly string[],
+  defaultTimeoutMs = Infinity,
+): Terms {
+  check.options(options, known);
+  const {
+    timeoutMs = defaultTimeoutMs,
+    ttlMs = DEFAULT_TTL_MS,
+    atMostMs,
+    atLeastMs = 0,
+    actor,
+    capacity,
+    permits,
+    mode,
+  } = options;
+  if (mode !== undefined && mode !== 'read' && mode !== 'write') throw new RangeError("mode must be 'read' or 'write'");
+  if (mode && (capacity ?? permits) !== undefined)
+    throw new RangeError('mode cannot be combined with capacity or permits');
+  if (permits !== undefined && capacity === undefined)
+    throw new RangeError('permits needs the capacity of the semaphore');
+  return {
+    name: check.text('name', name, check.MAX_NAME_LENGTH),
+    timeoutMs: check.millis('timeoutMs', timeoutMs),
+    ttlMs: check.millis('ttlMs', ttlMs, 1000, MAX_TTL_MS),
+    atLeastMs: check.millis('atLeastMs', atLeastMs, 0, MAX_TTL_MS),
+    atMostMs: atMostMs === undefined ? undefined : check.millis('atMostMs', atMostMs, 1, MAX_DURATION_MS),
+    actor: actor === undefined ? undefined : check.text('actor', actor, check.MAX_LABEL_LENGTH),
+    capacity,
+    permits:
+      capacity === undefined ? undefined : check.count('permits', permits ?? 1, check.count('capacity', capacity)),
+    mode,
+    cancel: Cancellation.of(options.signal),
+  };
+}

@@ -1,0 +1,181 @@
+import { hostname } from 'node:os';
+import type { Attempt, Outcome, StoredRecord } from './api';
+import * as check from './check';
+import { steady } from './clock';
+import type { Context } from './context';
+import { AttemptsExhaustedError, LockBusyError, LockLostError, RejectedError } from './errors';
+import { Grant } from './grant';
+import { Handle, failureOf } from './lease';
+import { quote, warnOnce } from './messages';
+import { type Occurrence, waitLimitMs } from './occurrences';
+import { type Run, decode, encode, recordKey } from './runs';
+import { Store } from './store';
+import { Summary } from './summary';
+import type { Terms } from './terms';
+import { ignore, sleep } from './waiting';
+
+const MAX_RESULT_BYTES = 64 * 1024;
+/** The write of a success is repeated for this long, for example on a full disk. Without it, the job would run again. */
+const RECORDING_MS = 60_000;
+const RECORDING_PAUSE_MS = 1000;
+
+type Task = (attempt: Attempt) => unknown;
+
+export interface Plan {
+  readonly key: string;
+  readonly maxAttempts: number;
+  readonly watched: boolean;
+  readonly occurrence: Occurrence | undefined;
+}
+
+/** The reads and writes of one caller of a job (O1 to O4). No signal ends a write, so none can hide a success. */
+export class Turn {
+  readonly #store: Store;
+  readonly #recordKey: string;
+
+  constructor(
+    private readonly context: Context,
+    private readonly terms: Terms,
+    private readonly plan: Plan,
+  ) {
+    this.#store = new Store(context.transport, 'jobs');
+    this.#recordKey = recordKey(terms.name, plan.key);
+  }
+
+  async run(task: Task): Promise<Outcome> {
+    const limitMs = this.plan.occurrence ? waitLimitMs(this.plan.occurrence, Date.now()) : Infinity;
+    let grant;
+    try {
+      grant = await Grant.acquire(this.context, { ...this.terms, timeoutMs: Math.min(this.terms.timeoutMs, limitMs) });
+    } catch (failure) {
+      // The holder may be a later run (O8).
+      const [last] = failure instanceof LockBusyError && limitMs < Infinity ? await this.#read() : [];
+      if (last?.state === 'succeeded') return this.#outcome(false, last);
+      throw failure;
+    }
+    try {
+      return await this.#runLocked(grant, task);
+    } finally {
+      await grant.release();
+    }
+  }
+
+  async #runLocked(grant: Grant, task: Task): Promise<Outcome> {
+    const { plan, terms } = this;
+    const summary = plan.occurrence && new Summary(this.context.transport, grant, plan.occurrence);
+    const [last, previous] = await this.#read();
+    if (last?.state === 'succeeded') {
+      await summary?.begin({ ...last, ...plan });
+      return this.#outcome(false, last);
+    }
+    const run = this.#attemptAfter(last, grant);
+    try {
+      await this.#write(grant, encode(run));
+      await summary?.begin(run);
+      grant.check();
+      terms.cancel?.check();
+      this.context.closing.check();
+    } catch (failure) {
+      // A job that cannot start uses no attempt (O3).
+      await this.#write(grant, previous?.text).then(() => summary?.update(), ignore);
+      throw failure;
+    }
+    const began = steady();
+    const ended = (state: string): Run => ({
+      ...run,
+      state,
+      durationMs: Math.floor(steady() - began),
+      deadlineMs: undefined,
+    });
+    let value;
+    try {
+      const lease = new JobLease(grant);
+      value = check.finished(await task({ number: run.attempts, key: plan.key, lease, signal: lease.signal }));
+      // A task that was told to stop may have returned early.
+      grant.check();
+    } catch (failure) {
+      const [failed, error] = [ended('failed'), failureOf(grant, failure)];
+      // The next caller treats a missing report like a failure.
+      await this.#write(grant, encode(failed)).then(() => summary?.update(failed), ignore);
+      throw error;
+    }
+    const succeeded = { ...ended('succeeded'), result: this.#resultOf(value) };
+    await this.#writePersistently(grant, encode(succeeded));
+    await summary?.update(succeeded);
+    return this.#outcome(true, succeeded);
+  }
+
+  #attemptAfter(last: Run | undefined, { name, token }: Grant): Run {
+    if (last && last.attempts >= this.plan.maxAttempts) {
+      throw new AttemptsExhaustedError(
+        `${quote(name)} with the key ${quote(this.plan.key)} has no attempt left: attempt ${last.attempts} on ${quote(last.host)}` +
+          ` ${last.state === 'failed' ? 'failed' : 'lost its lock'}. Allow more attempts, or call forget() of the job`,
+      );
+    }
+    const startedMs = Date.now();
+    const deadlineMs = this.terms.atMostMs && startedMs + this.terms.atMostMs;
+    return {
+      ...this.plan,
+      state: 'running',
+      attempts: (last?.attempts ?? 0) + 1,
+      host: hostname(),
+      token,
+      startedMs,
+      deadlineMs,
+    };
+  }
+
+  /** The work is done, even if its result cannot be kept. */
+  #resultOf(value: unknown): Buffer | undefined {
+    try {
+      return value === undefined || value === null ? undefined : check.data('it', value, MAX_RESULT_BYTES);
+    } catch (failure) {
+      warnOnce(
+        `the job ${quote(this.terms.name)} has succeeded, but its result is not kept: ${(failure as Error).message}`,
+      );
+      return undefined;
+    }
+  }
+
+  #outcome(ran: boolean, { result }: Run): Outcome {
+    return { ran, key: this.plan.key, result, text: result?.toString() };
+  }
+
+  async #read(): Promise<[Run?, StoredRecord?]> {
+    const record = await new Store(this.context.transport, 'jobs', this.terms.cancel).get(this.#recordKey);
+    const run = record && decode(record);
+    if (!record || run) return [run, record];
+    throw new RejectedError(
+      `the record ${quote(record.key)} is damaged or comes from a newer version, so the job was not started.` +
+        ' Upgrade Claviger, or delete the record to let the job run',
+    );
+  }
+
+  /** The server decides whether the lock is still held: a lease outlasts a restart, even if its holder cannot know. */
+  async #writePersistently(guard: Grant, value: string): Promise<void> {
+    for (const deadline = steady() + RECORDING_MS; ; await sleep(RECORDING_PAUSE_MS)) {
+      try {
+        await this.#store.put(this.#recordKey, value, { guard }, this.plan.occurrence?.retentionMs);
+        return;
+      } catch (failure) {
+        if (failure instanceof LockLostError || steady() >= deadline) throw failure;
+      }
+    }
+  }
+
+  async #write(guard: Grant, value: string | undefined): Promise<void> {
+    if (guard.heldMs() === 0) guard.check();
+    if (value === undefined) await this.#store.delete(this.#recordKey, { guard });
+    else await this.#store.put(this.#recordKey, value, { guard }, this.plan.occurrence?.retentionMs);
+  }
+}
+
+/** A release by the task would keep its success from being recorded. */
+class JobLease extends Handle {
+  override release(): Promise<void> {
+    warnOnce(
+      `the job ${quote(this.name)} keeps its lock until its result is recorded. Remove the release from its task`,
+    );
+    return Promise.resolve();
+  }
+}

@@ -1,0 +1,117 @@
+// Ways to wait that can be cancelled.
+import { MAX_TIMER_MS, clearTimeout, setTimeout } from './clock';
+
+export function ignore(): void {}
+
+/** The end of an operation. Unlike an AbortSignal, it is cheap, and takes any number of listeners without a warning. */
+export class Cancellation {
+  static readonly #ofSignals = new WeakMap<AbortSignal, Cancellation>();
+  readonly #listeners = new Set<(reason: Error) => void>();
+  #end?: { reason: Error };
+
+  static of(signal: AbortSignal | undefined): Cancellation | undefined {
+    if (signal && !this.#ofSignals.has(signal)) {
+      const created = new Cancellation();
+      const cancel = (): void => created.cancel(signal.reason as Error);
+      if (signal.aborted) cancel();
+      else signal.addEventListener('abort', cancel, { once: true });
+      this.#ofSignals.set(signal, created);
+    }
+    return signal && this.#ofSignals.get(signal);
+  }
+
+  get isCancelled(): boolean {
+    return this.#end !== undefined;
+  }
+
+  check(): void {
+    if (this.#end) throw this.#end.reason;
+  }
+
+  cancel(reason: Error): void {
+    if (this.#end) return;
+    this.#end = { reason };
+    for (const listener of this.#listeners) listener(reason);
+    this.#listeners.clear();
+  }
+
+  /** Returns a function that removes the listener. After the cancellation, the listener is called at once. */
+  listen(listener: (reason: Error) => void): () => void {
+    if (this.#end) listener(this.#end.reason);
+    else this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Cancels this operation with each of the others, until the returned function is called. */
+  follow(...others: (Cancellation | undefined)[]): () => void {
+    const removers = others.map(other => other?.listen(reason => this.cancel(reason)));
+    return () => removers.forEach(remove => remove?.());
+  }
+}
+
+/** Waits until `start` calls back, which it must do later. It returns a function that undoes it. */
+export function until<T = void>(
+  cancel: Cancellation | undefined,
+  start: (done: (value: T) => void) => () => void,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    cancel?.check();
+    const undo = start(value => {
+      remove?.();
+      resolve(value);
+    });
+    const remove = cancel?.listen(reason => {
+      reject(reason);
+      undo();
+    });
+  });
+}
+
+/** A wait in the background does not keep the process alive. */
+export function sleep(ms: number, cancel?: Cancellation, background = false): Promise<void> {
+  return until(cancel, done => {
+    const timer = setTimeout(done, Math.max(1, ms));
+    if (background) timer.unref();
+    return () => clearTimeout(timer);
+  });
+}
+
+/** Returns the result of a promise, or `undefined` after a time. */
+export function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, Math.max(1, Math.min(ms, MAX_TIMER_MS)), undefined);
+    void promise.then(resolve, reject).then(() => clearTimeout(timer));
+  });
+}
+
+/** A fair semaphore within the process. */
+export class Limit {
+  readonly #waiting = new Set<() => void>();
+  #free: number;
+
+  constructor(permits: number) {
+    this.#free = permits;
+  }
+
+  get hasRoom(): boolean {
+    return this.#free > 0;
+  }
+
+  async run<T>(cancel: Cancellation | undefined, work: () => Promise<T>): Promise<T> {
+    if (this.hasRoom) {
+      this.#free--;
+    } else {
+      await until(cancel, done => {
+        this.#waiting.add(done);
+        return () => this.#waiting.delete(done);
+      });
+    }
+    try {
+      return await work();
+    } finally {
+      const [next] = this.#waiting;
+      if (next && this.#waiting.delete(next)) next();
+      else this.#free++;
+    }
+  }
+}

@@ -1,0 +1,124 @@
+// The two subjects of a watch: records and locks.
+import { type Fields, fieldsOf, serialOf, textOf } from './answer';
+import type { Holder, LockChange, RecordChange, StoredRecord } from './api';
+import * as check from './check';
+import { RejectedError } from './errors';
+import { quote } from './messages';
+import { type Store, isListed, recordOf } from './store';
+
+const MAX_ENTRIES = 10_000;
+const MAX_LISTED_HOLDERS = 100;
+const LOCKS_PER_PAGE = 50;
+
+export interface Watched<C> {
+  readonly of: string;
+  readonly name: string;
+  readonly isPrefix: boolean;
+  snapshot(items: Fields[]): C;
+  /** Returns undefined for a change that the caller does not see. */
+  change(item: Fields): C | undefined;
+  /** Reads the items of a snapshot from a server without watches. */
+  read(store: Store): Promise<Fields[]>;
+}
+
+export class WatchedRecords implements Watched<RecordChange> {
+  readonly of = 'records';
+  #known = new Map<string, StoredRecord>();
+
+  constructor(
+    readonly name: string,
+    readonly isPrefix: boolean,
+  ) {
+    check.text(isPrefix ? 'prefix' : 'key', name, check.MAX_KEY_LENGTH, isPrefix);
+  }
+
+  snapshot(items: Fields[]): RecordChange {
+    return { type: 'snapshot', records: items.map(recordIn).filter(({ key }) => isListed(key, this.name)) };
+  }
+
+  change(item: Fields): RecordChange | undefined {
+    const key = textOf(item.key);
+    if (!isListed(key, this.name)) return undefined;
+    if (item.type === 'put') return { type: 'put', record: recordIn(item) };
+    return item.type === 'removed' ? { type: 'removed', key, expired: item.cause === 'expired' } : undefined;
+  }
+
+  async read(store: Store): Promise<Fields[]> {
+    const found = new Map<string, StoredRecord>();
+    for await (const [key, version] of this.isPrefix ? store.versions(this.name) : [[this.name, 0n] as const]) {
+      const known = this.#known.get(key);
+      const record = known && known.version === version ? known : await store.get(key);
+      if (record && found.set(key, record).size > MAX_ENTRIES) throw tooLarge(this.name, 'Use a longer prefix');
+    }
+    this.#known = found;
+    return [...found.values()].map(({ key, version, value }) => ({
+      key,
+      version: String(version),
+      value_base64: Buffer.from(value).toString('base64'),
+    }));
+  }
+}
+
+export class WatchedLocks implements Watched<LockChange> {
+  readonly of = 'locks';
+
+  constructor(
+    readonly name: string,
+    readonly isPrefix: boolean,
+  ) {
+    check.text(isPrefix ? 'prefix' : 'name', name, check.MAX_NAME_LENGTH, isPrefix);
+  }
+
+  snapshot(items: Fields[]): LockChange {
+    return { type: 'snapshot', holders: items.map(holderIn) };
+  }
+
+  change(item: Fields): LockChange | undefined {
+    const holder = holderIn(item);
+    if (item.type === 'granted') return { type: 'granted', holder };
+    return item.type === 'ended'
+      ? { type: 'ended', holder, cause: textOf(item.cause), heldMs: 1000 * Number(item.held_seconds) }
+      : undefined;
+  }
+
+  async read(store: Store): Promise<Fields[]> {
+    const items = [];
+    for (const name of this.isPrefix ? await this.#names(store) : [this.name]) {
+      const holders = await store.holders(name);
+      if (holders.length >= MAX_LISTED_HOLDERS) throw tooLarge(name, 'Upgrade the server');
+      items.push(...holders.map(holder => ({ ...holder, name, label: fieldsOf(holder.client).label })));
+    }
+    return items;
+  }
+
+  async #names(store: Store): Promise<Set<string>> {
+    const failed = `cannot list the locks that begin with ${quote(this.name)}`;
+    const names = new Set<string>();
+    for (let page = 1; names.size <= MAX_ENTRIES; page++) {
+      const answer = await store.read(`locks?sort=name&page=${page}&q=${encodeURIComponent(this.name)}`, failed);
+      for (const { name } of answer.objects(answer.fields.locks, failed))
+        if (textOf(name).startsWith(this.name)) names.add(textOf(name));
+      if (!(page * LOCKS_PER_PAGE < Number(answer.fields.found))) return names;
+    }
+    throw tooLarge(this.name, 'Use a longer prefix');
+  }
+}
+
+function recordIn(item: Fields): StoredRecord {
+  return recordOf(textOf(item.key), Buffer.from(textOf(item.value_base64), 'base64'), serialOf(item.version) ?? 0n);
+}
+
+function holderIn(item: Fields): Holder {
+  return {
+    name: textOf(item.name),
+    token: serialOf(item.token) ?? 0n,
+    permits: Number(item.permits),
+    label: textOf(item.label),
+  };
+}
+
+function tooLarge(name: string, remedy: string): RejectedError {
+  return new RejectedError(`cannot watch ${quote(name)}: its snapshot has too many entries. ${remedy}`, {
+    code: 'snapshot_too_large',
+  });
+}

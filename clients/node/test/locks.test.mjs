@@ -1,0 +1,173 @@
+import assert from 'node:assert/strict';
+import { setImmediate as turn } from 'node:timers/promises';
+import { ConflictError, LockBusyError, LockLostError } from 'claviger';
+import { aborted, server, test } from './servers.mjs';
+
+test('withLock returns the result or the error of its work, and releases', async ({ client, name }) => {
+  assert.equal(await client.withLock(name, lease => typeof lease.token), 'bigint');
+  await assert.rejects(
+    client.withLock(name, () => JSON.parse('{')),
+    SyntaxError,
+  );
+  await client.withLock(name, () => assert.rejects(client.acquire(name, { timeoutMs: 0 }), /Held by "the test"/), {
+    timeoutMs: 0,
+  });
+});
+
+test('semaphores and reader-writer locks admit what fits', async ({ client, name }) => {
+  for (const [first, fits, tooMuch] of [
+    [{ capacity: 3, permits: 2 }, { capacity: 3 }, { capacity: 3 }],
+    [{ mode: 'read' }, { mode: 'read' }, { mode: 'write' }],
+  ]) {
+    const leases = [await client.tryAcquire(name, first), await client.tryAcquire(name, fits)];
+    assert.equal(await client.tryAcquire(name, tooMuch), undefined);
+    await assert.rejects(client.tryAcquire(name), { code: 'other_capacity' });
+    for (const lease of leases) await lease[Symbol.asyncDispose]();
+    assert.throws(() => leases[0].check(), /was released/);
+  }
+});
+
+for (const [cause, options, stop] of [
+  [/revoked/, {}, (_, name) => server.revoke(name)],
+  [/atMostMs/, { atMostMs: 500 }, () => {}],
+  [/closed/, {}, client => client.close({ timeoutMs: 0 })],
+]) {
+  test(`O10 the lock stays until the work has settled: ${cause.source}`, async ({ client, open, name }) => {
+    let taken = 'not tried';
+    const work = async ({ signal }) => {
+      await stop(client, name);
+      await aborted(signal);
+      taken = await open().tryAcquire(name);
+    };
+    await assert.rejects(client.withLock(name, work, options), { name: 'LockLostError', message: cause });
+    assert.equal(taken, undefined);
+    assert.deepEqual((await server.state(name)).holders, []);
+  });
+}
+
+test('S7 after a blocked event loop the lease is invalid at once, and its end spares the next holder', async ({
+  client,
+  name,
+}) => {
+  let seen, next;
+  const work = async ({ signal }) => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2000);
+    seen = signal.aborted;
+    next = await client.acquire(name);
+    throw new Error('of the work');
+  };
+  await assert.rejects(client.withLock(name, work, { ttlMs: 2000 }), {
+    message: /event loop was blocked/,
+    cause: new Error('of the work'),
+  });
+  assert.equal(seen, true);
+  await client.records.put(name, 'still held', { guard: next });
+  await next.release();
+});
+
+test('S9 a signal withdraws a request at any moment', async ({ client, name }) => {
+  const pool = client.pool(name, ['a']);
+  for (const acquire of [options => client.acquire(name, options), pool.acquire]) {
+    for (let turns = 0, lease; !lease; turns = Math.ceil(1.3 * turns + 1)) {
+      const controller = new AbortController();
+      const asked = acquire({ signal: controller.signal, ttlMs: 3_600_000 }).catch(reason =>
+        assert.equal(reason, 'stop'),
+      );
+      for (let each = 0; each < turns; each++) await turn();
+      controller.abort('stop');
+      lease = await asked;
+      await lease?.release();
+      for (const lock of [name, `${name}/.item/a`]) await server.has(lock, 'holders', 0);
+    }
+  }
+  await assert.rejects(client.withLock(name, assert.fail, { signal: AbortSignal.abort() }), { name: 'AbortError' });
+});
+
+test('waiters beyond the places in the queue time out, and close withdraws the others', async ({
+  client,
+  open,
+  name,
+}) => {
+  const other = open();
+  await client.withLock(name, async () => {
+    const waiting = Array.from({ length: 70 }, () =>
+      assert.rejects(other.acquire(name, { timeoutMs: 2 ** 40 }), /closed/),
+    );
+    await assert.rejects(other.acquire(name, { timeoutMs: 50 }), LockBusyError);
+    await server.has(name, 'waiters', 64);
+    await Promise.all([other.close(), ...waiting]);
+    await server.has(name, 'waiters', 0);
+  });
+  await assert.rejects(other.records.get(name), /closed/);
+});
+
+test('I1 I4 a pool shares its items with the command line', async ({ client, name }) => {
+  const pool = client.pool(name, ['a/%', 'b']);
+  await pool.withItem(async ({ item }) => {
+    assert.equal(item, 'a/%');
+    assert.equal(await server.command('run', '--one-of', 'a/%,b', name, '--', 'printenv', 'CLAVIGER_SLOT'), 'b');
+    await pool.withItem(async () => {
+      assert.equal(await pool.tryAcquire(), undefined);
+      for (const items of [['b', 'c'], ['b']])
+        await assert.rejects(client.pool(name, items).acquire(), { code: 'other_items' });
+    });
+  });
+  const revoked = ({ signal }) => server.revoke(name).then(() => aborted(signal));
+  await assert.rejects(client.pool(name, ['c']).withItem(revoked), LockLostError);
+  assert.equal(await pool.withItem(lease => lease.item, { timeoutMs: 0, atLeastMs: 3_600_000 }), 'a/%');
+  assert.equal(await pool.withItem(lease => lease.item), 'b');
+});
+
+test('K2 K3 records obey their conditions, whatever their names', async ({ client, client: { records }, name }) => {
+  const key = `${name} +&=%,"token":1'(ä😀`;
+  const version = await records.put(key, Uint8Array.of(0, 255), { ifAbsent: true });
+  assert.deepEqual([...(await records.get(key)).value], [0, 255]);
+  await assert.rejects(records.put(key, '', { ifAbsent: true }), ConflictError);
+  await assert.rejects(records.delete(key, { ifVersion: version + 1n }), ConflictError);
+  const guard = await client.withLock(key, async lease => {
+    const copy = JSON.parse(JSON.stringify(lease));
+    await records.put(key, '', { guard: copy, ifVersion: version });
+    return copy;
+  });
+  await assert.rejects(records.delete(key, { guard }), LockLostError);
+  const keys = Array.from({ length: 60 }, (_, index) => `${key}/${10 + index}`);
+  await Promise.all(keys.map(each => records.put(each, each)));
+  assert.deepEqual(
+    (await records.list(key)).map(each => each.text),
+    ['', ...keys],
+  );
+  assert.deepEqual(
+    (await records.list(key, { after: key, limit: 1 })).map(each => each.key),
+    [keys[0]],
+  );
+  assert.deepEqual(
+    [await records.delete(key), await records.delete(key), await records.get(key)],
+    [true, false, undefined],
+  );
+});
+
+test('wrong arguments are refused with their cause', async ({ client, name }) => {
+  for (const [call, message] of [
+    [() => client.acquire([name], 5000), /options must be an object/],
+    [() => client.acquire(name, { ttl: 30 }), /"ttl" is not an option.*ttlMs/],
+    [() => client.acquire(name, { ttlMs: 30 }), /from 1000 to \d+ milliseconds/],
+    [() => client.acquire(name, { timeoutMs: NaN }), /timeoutMs/],
+    [() => client.acquire(name, AbortSignal.abort()), /Pass \{ signal \}/],
+    [() => client.acquire(name, { permits: 2 }), /needs the capacity/],
+    [() => client.acquire('\ud800'), /surrogate/],
+    [() => client.withLock(name, Promise.resolve()), /a function, not a promise/],
+    [() => client.withLock(name, async function* () {}), /generator/],
+    [() => client.pool(name, 'a,b'), /an array/],
+    [() => client.pool(name, ['a', 'a']), /twice/],
+    [() => client.records.put(name, {}), /a string or a Uint8Array/],
+    [() => client.records.put(name, 'a', { guard: undefined }), /guard must be a lease/],
+    [() => client.records.put(name, 'a', { ifVersion: undefined }), /ifVersion must be a bigint/],
+    [() => client.once(name, undefined), /key must be a string/],
+    [() => client.oncePer(name, 'day', () => {}), /options must be an object/],
+    [() => client.oncePer(name, '0 3 * * *'), /use onceAt/],
+    [() => client.oncePer(name, 'day', { zone: 'Paris' }), /Europe\/Paris/],
+    [() => client.onceAt(name, new Date(0), new Date(999)), /a second after/],
+  ]) {
+    await assert.rejects(async () => call(), message);
+  }
+});

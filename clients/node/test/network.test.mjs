@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { inspect } from 'node:util';
+import { AccessDeniedError, connect } from 'claviger';
+import { parseUrl } from '../dist/url.js';
+import { LIMIT, command, folder, freePort, run, serve, server, test, until, warned } from './servers.mjs';
+
+test("H7 a proxy's 502 is repeated, before and after the server has the call", async ({ open, gateway, name }) => {
+  const tries = {};
+  const url = await gateway(async (request, forward) => {
+    request.url = request.url.slice('/locks'.length);
+    const count = (tries[request.method + request.url] = (tries[request.method + request.url] ?? 0) + 1);
+    const answer = count > 1 && (await forward());
+    return count > 2 ? answer : { status: 502, body: '<html>Bad Gateway</html>' };
+  });
+  const client = open(`${url}/locks/`);
+  await client.withLock(name, guard => client.records.put(name, 'a', { guard, ifAbsent: true }));
+  assert.deepEqual((await server.state(name)).holders, []);
+});
+
+test('a token above 2^53 stays exact', async ({ open, gateway, name }) => {
+  let fence;
+  const url = await gateway(async (request, forward) => {
+    fence ??= request.headers['claviger-fence'];
+    const answer = await forward();
+    return { ...answer, body: String(answer.body).replace(/"token":\d+/, '"token":9007199254740993') };
+  });
+  const client = open(url);
+  await client.withLock(name, async guard => {
+    assert.equal(guard.token, 9007199254740993n);
+    await assert.rejects(client.records.put(name, 'a', { guard }));
+  });
+  assert.match(fence, /=9007199254740993$/);
+});
+
+test("another program's answer is no grant and no absent record, and no error shows a secret", async ({
+  open,
+  gateway,
+  name,
+}) => {
+  for (const status of [200, 302, 403, 404, 500]) {
+    let id;
+    const url = await gateway(({ url, headers }) => {
+      id ??= url.split('/').pop();
+      return { status, body: JSON.stringify({ error: `${url} ${headers.authorization}` }) };
+    });
+    const client = open(url, { password: 'sesame' });
+    const errors = [
+      await client.withLock(name, assert.fail).catch(error => error),
+      await client.records.get(name).catch(error => error),
+    ];
+    for (const error of errors) assert.match(error.name, /Rejected|AccessDenied/);
+    assert.doesNotMatch(
+      inspect([errors, client], { depth: null, showHidden: true }),
+      new RegExp(`${id}|sesame|${btoa(':sesame')}`),
+    );
+  }
+});
+
+test('K4 a single try does not wait for a server that has gone, and a write says if it perhaps happened', async ({
+  open,
+  faultProxy,
+  name,
+}) => {
+  const check = async (fault, message, maybeApplied) => {
+    const proxy = await faultProxy();
+    const client = open(proxy.url, { connectTimeoutMs: Infinity, reconnectTimeoutMs: Infinity });
+    await proxy(...fault);
+    const tries = [
+      ...Array.from({ length: 500 }, () => client.tryAcquire(name)),
+      ...Array.from({ length: 500 }, () => client.acquire(name, { timeoutMs: 100 })),
+      client.pool(name, ['a']).tryAcquire(),
+      client.once(name, 'v1', { timeoutMs: 0 }).run(assert.fail),
+    ].map(each => assert.rejects(each, { name: 'UnavailableError', message }));
+    await Promise.all([
+      ...tries,
+      assert.rejects(open(proxy.url, { connectTimeoutMs: 100 }).records.put(name, 'a'), { maybeApplied }),
+    ]);
+  };
+  await Promise.all([check(['refuse'], /refused/, false), check(['hold', 'TO_SERVER'], /no answer/, true)]);
+});
+
+test('H5 W3 a holder, a waiter and a watch survive the death of the leader', async ({ t, open, name }) => {
+  const members = `a=127.0.0.1:${await freePort()},b=127.0.0.1:${await freePort()},c=127.0.0.1:${await freePort()}`;
+  const nodes = await Promise.all([...'abc'].map(node => serve('--node', node, '--cluster', members)));
+  t.after(() => nodes.forEach(node => node.kill()));
+  // A node closes its connections when the first election ends.
+  const leading = await until(async () =>
+    (await nodes[0].admin('server').catch(() => ({}))).nodes?.find(node => node.leads),
+  );
+  const leader = nodes['abc'.indexOf(leading.name)];
+  const client = open([...new Set([leader, ...nodes])].map(node => node.url));
+  const guard = await client.acquire(name, { ttlMs: 2 * LIMIT });
+  const waiting = client.withLock(name, lease => lease.token);
+  const watch = client.records.watchKey(name);
+  await watch.next();
+  const changed = watch.next();
+  await leader.has(name, 'waiters', 1);
+  await leader.kill();
+  await client.records.put(name, 'still held', { guard });
+  await guard.release();
+  assert((await waiting) > guard.token);
+  const { value } = await changed;
+  assert.equal((value.record ?? value.records[0]).text, 'still held');
+});
+
+test('TLS, a client certificate and a password come from options or variables', async ({ t, open, name }) => {
+  const dir = folder();
+  await command('certs', 'init', '--dir', dir, '127.0.0.1');
+  writeFileSync(`${dir}/secret`, 'pä:ss\n');
+  const files = {
+    'tls-cert': 'server.pem',
+    'tls-key': 'server-key.pem',
+    'client-ca': 'client.pem',
+    'password-file': 'secret',
+  };
+  const secure = await serve(...Object.entries(files).map(([option, file]) => `--${option}=${dir}/${file}`));
+  t.after(secure.kill);
+  const tls = { tlsCa: `${dir}/ca.pem`, tlsCert: `${dir}/client.pem`, tlsKey: `${dir}/client-key.pem` };
+  const lock = options => open(secure.url.replace('http', 'https'), options).withLock(name, lease => lease.valid);
+  for (const encoding of ['utf8', 'utf16le']) {
+    writeFileSync(`${dir}/windows`, '\ufeff"pä:ss" \r\nnotes\r\n', encoding);
+    assert(await lock({ ...tls, passwordFile: `${dir}/windows` }));
+  }
+  const env = {
+    CLAVIGER_URL: ' "127.0.0.1"\r',
+    CLAVIGER_HTTP_PORT: secure.port,
+    CLAVIGER_CONNECT_TIMEOUT: '1m 30s',
+    CLAVIGER_PASSWORD: 'pä:ss\r',
+    CLAVIGER_TLS_CA: tls.tlsCa,
+    CLAVIGER_TLS_CERT: tls.tlsCert,
+    CLAVIGER_TLS_KEY: tls.tlsKey,
+  };
+  assert.equal(
+    await run(process.execPath, ['-e', "require('claviger').connect().withLock('a', () => console.log('held'))"], {
+      env,
+    }),
+    'held',
+  );
+  await assert.rejects(lock({ ...tls, password: 'wrong' }), AccessDeniedError);
+  await assert.rejects(lock({ ...tls, tlsCa: undefined, connectTimeoutMs: Infinity }), /certificate is not trusted/);
+});
+
+test('URLs are read as in Python, and a wrong setting is refused without its secret', async () => {
+  const servers = url => parseUrl(url).servers.map(each => each.name + each.path);
+  assert.deepEqual(servers('claviger://a:7654, [::1]'), ['a:3145/api/v1/', '[::1]:3145/api/v1/']);
+  assert.deepEqual(servers('HTTP://lock1:1/x/api/v1/,lock2'), ['lock1:1/x/api/v1/', 'lock2:80/api/v1/']);
+  await warned('lock2', /has no port/);
+  for (const [url, options, message] of [
+    [undefined, {}, /set CLAVIGER_URL/],
+    ['http://me:sesame@a', {}, /must not contain/],
+    ['http://a?password=sesame', {}, /not an option/],
+    ['postgres://me:sesame@a', {}, /only in Java/],
+    ['a:7000', {}, /HTTP port/],
+    ['http://a:70000', {}, /65535/],
+    ['http://a', { tls: true }, /Write https/],
+    ['a', { passwordFile: 'sesame' }, /cannot be read/],
+    ['a', { password: 'sesame\nmore' }, /line break/],
+  ]) {
+    assert.throws(
+      () => connect(url, options),
+      error => message.test(error.message) && !inspect(error).includes('sesame'),
+    );
+  }
+});

@@ -1,0 +1,86 @@
+// Behaviour that needs a process of its own: its exit, its clocks and its limits.
+import assert from 'node:assert/strict';
+import { server, start, test, until } from './servers.mjs';
+
+function program(name, code, { first = '', env } = {}) {
+  const text = `${first}
+    import assert from 'node:assert/strict';
+    import { once } from 'node:events';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    const client = (await import('claviger')).connect(), name = '${name}';
+    ${code}`;
+  const words = [
+    '-c',
+    'ulimit -n 128 && exec "$@"',
+    '-',
+    process.execPath,
+    '--expose-gc',
+    '--input-type=module',
+    '-e',
+    text,
+  ];
+  return start('sh', words, { CLAVIGER_URL: server.url, ...env });
+}
+
+async function outputOf(child) {
+  assert.equal((await child.ended)[0], 0, child.output);
+  return child.output;
+}
+
+test('an idle client leaves nothing that keeps the process alive', async ({ name }) => {
+  const code = `await client.withLock(name, () => sleep(200));
+    await sleep(10).then(() => new Promise(setImmediate));
+    assert.deepEqual(process.getActiveResourcesInfo().filter(each => /TCP|Timeout/.test(each)), []);`;
+  assert.equal(await outputOf(program(name, code)), '');
+});
+
+test('a waiter and the work of withLock keep the process alive', async ({ client, name }) => {
+  const lease = await client.acquire(name);
+  const code = `await assert.rejects(client.withLock(name, ({ signal }) => (console.log('held'), once(signal, 'abort'))), /revoked/);`;
+  const child = program(name, code);
+  await server.has(name, 'waiters', 1);
+  await lease.release();
+  await until(() => child.output);
+  await server.revoke(name);
+  assert.equal(await outputOf(child), 'held\n');
+});
+
+test('a dropped lease is reported, and released when the process has nothing left to do', async ({ name }) => {
+  const code = `let warned;
+    process.on('warning', () => (warned = true));
+    await client.acquire(name).then(() => {});
+    while (!warned) await sleep(100).then(() => gc());`;
+  assert.match(await outputOf(program(name, code)), /nothing refers to its lease.*nothing left to do/s);
+  assert.deepEqual((await server.state(name)).holders, []);
+});
+
+test('S7 a suspended machine finds its validity ended', async ({ name }) => {
+  const first = 'let slept = 0; const real = Date.now; Date.now = () => real() + slept;';
+  await outputOf(
+    program(name, 'await assert.rejects(client.withLock(name, () => (slept = 31_000)), /suspended/);', { first }),
+  );
+});
+
+test('fake timers move the period of a job, and spare a lease', async ({ name }) => {
+  const code = `const { mock } = await import('node:test');
+    mock.timers.enable({ now: new Date('2020-01-01T00:00Z') });
+    const job = client.oncePer(name, 'day');
+    assert.equal((await job.run(() => mock.timers.tick(86_400_000))).key, '2019-12-31');
+    assert.equal(job.key, '2020-01-01');`;
+  assert.match(await outputOf(program(name, code, { env: { TZ: 'Pacific/Marquesas' } })), /not the zone of the host/);
+});
+
+test('L6 more waiters than files keep their order, and starve no holder', async ({ name }) => {
+  const code = `const order = [], numbers = [...Array(160).keys()], { signal } = new AbortController();
+    const leases = await Promise.all(numbers.map(each => client.acquire(name + each)));
+    const waiting = await client.withLock(name, async () => {
+      const started = numbers.flatMap(each => [
+        client.withLock(name, () => order.push(each), { signal }),
+        client.withLock(name + each, () => {}, { signal }),
+      ]);
+      return sleep(4200, started);
+    }, { ttlMs: 4000 });
+    await Promise.all([...waiting, ...leases.map(lease => lease.release())]);
+    assert.deepEqual(order, numbers);`;
+  assert.equal(await outputOf(program(name, code)), '');
+});

@@ -1,0 +1,172 @@
+// Starts real servers, proxies and programs on free ports of loopback.
+import assert from 'node:assert/strict';
+import { execFile, spawn } from 'node:child_process';
+import { randomInt, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import http from 'node:http';
+import { tmpdir } from 'node:os';
+import { createInterface } from 'node:readline';
+import { buffer, json } from 'node:stream/consumers';
+import { it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { connect } from 'claviger';
+
+export const LIMIT = 60_000;
+export const PACKAGE = fileURLToPath(new URL('..', import.meta.url));
+assert(process.env.DIST, 'start the tests with clients/node/run-tests');
+const PROGRAM = `${process.env.DIST}/bin/claviger`;
+const work = mkdtempSync(`${tmpdir()}/claviger-node-`);
+const children = [];
+const warnings = [];
+
+for (const name of Object.keys(process.env)) if (name.startsWith('CLAVIGER_')) delete process.env[name];
+process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+process.on('SIGTERM', () => process.exit(143));
+process.on('exit', () => {
+  stopAll();
+  rmSync(work, { recursive: true, force: true, maxRetries: 5 });
+});
+
+export const stopAll = () => children.forEach(child => child.kill('SIGKILL'));
+export const folder = () => mkdtempSync(`${work}/`);
+export const warned = (name, pattern) => until(() => warnings.some(each => each.includes(name) && pattern.test(each)));
+export const aborted = signal => signal.aborted || once(signal, 'abort');
+export const command = (...words) => run(PROGRAM, words);
+
+export async function run(program, words, options = {}) {
+  const running = promisify(execFile)(program, words, {
+    timeout: 2 * LIMIT,
+    cwd: PACKAGE,
+    ...options,
+    env: { ...process.env, ...options.env },
+  });
+  running.child.stdin.end();
+  return (await running).stdout.trim();
+}
+
+/** Starts a program, and collects what it prints in `output`. */
+export function start(program, words, env = {}) {
+  const child = Object.assign(spawn(program, words, { cwd: PACKAGE, env: { ...process.env, ...env } }), { output: '' });
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', data => (child.output += data));
+  children.push(child);
+  return Object.assign(child, { ended: once(child, 'close') });
+}
+
+/** Returns the first true result of a function. */
+export async function until(condition) {
+  for (const deadline = performance.now() + LIMIT; performance.now() < deadline; await sleep(20)) {
+    const result = await condition();
+    if (result) return result;
+  }
+  assert.fail(`this has not become true: ${condition}`);
+}
+
+// Below the range of outgoing connections, which could take the port of a server during its restart.
+let nextPort = randomInt(10_000, 19_000);
+
+export async function freePort() {
+  const port = nextPort++;
+  const probe = http.createServer().listen(port, '127.0.0.1');
+  try {
+    await once(probe, 'listening');
+  } catch {
+    return freePort();
+  }
+  await once(probe.close(), 'close');
+  return port;
+}
+
+/** A durable server or a node. It keeps its ports over a restart. */
+export async function serve(...options) {
+  const [home, port, nativePort] = [folder(), await freePort(), await freePort()];
+  const ports = ['--text-port', nativePort, '--http-port', port, '--grpc-port', 'off', '--ipc-socket', 'off'];
+  const env = { CLAVIGER_JAVA_OPTS: '-XX:TieredStopAtLevel=1 -Xmx256m', HOME: home };
+  let child;
+  const started = {
+    port,
+    url: `http://127.0.0.1:${port}`,
+    async start() {
+      child = start(PROGRAM, ['serve', '--data-dir', `${home}/data`, ...ports, ...options], env);
+      await until(() => /^ready$/m.test(child.output) || child.exitCode !== null);
+      assert.equal(child.exitCode, null, child.output);
+      return started;
+    },
+    kill: () => child.kill('SIGKILL') && child.ended,
+    command: (verb, ...words) => command(...verb.split(' '), '--url', `claviger://127.0.0.1:${nativePort}`, ...words),
+    async admin(path, query, method = 'GET') {
+      const request = http.request(`${started.url}/api/v1/${path}?${new URLSearchParams(query)}`, {
+        method,
+        agent: false,
+      });
+      return json((await once(request.end(), 'response'))[0]);
+    },
+    state: async name => (await started.admin('lock', { name })).lock ?? { holders: [], waiters: [] },
+    has: (name, kind, count) => until(async () => (await started.state(name))[kind].length === count),
+    revoke: async name =>
+      started.admin('unlock', { name, token: (await started.state(name)).holders[0].token }, 'POST'),
+  };
+  return started.start();
+}
+
+const driver = start('java', [
+  '-XX:TieredStopAtLevel=1',
+  '-cp',
+  process.env.LAB_CLASSPATH,
+  'io.claviger.lab.interop.ProxyDriver',
+]);
+const answers = createInterface(driver.stdout)[Symbol.asyncIterator]();
+
+async function drive(...words) {
+  driver.stdin.write(`${words.join(' ')}\n`);
+  return (await answers.next()).value ?? assert.fail(driver.output);
+}
+
+export const server = await serve();
+await connect(server.url, { connectTimeoutMs: LIMIT }).withLock('warm-up', () => {});
+
+/** Declares a test with a client, a name of its own, and ways to open what ends with it. */
+export function test(title, body) {
+  it(title, { timeout: 3 * LIMIT }, t => {
+    function open(url = server.url, options = {}) {
+      const client = connect(url, { connectTimeoutMs: LIMIT, label: 'the test', ...options });
+      t.after(() => client.close({ timeoutMs: 0 }));
+      return client;
+    }
+
+    /** The testkit's fault proxy. `proxy('delay', 'TO_CLIENT', 500)` calls its method. */
+    async function faultProxy() {
+      const port = await drive('open', server.port);
+      t.after(() => drive('close', port));
+      return Object.assign((method, ...words) => drive(method, port, ...words), { url: `http://127.0.0.1:${port}` });
+    }
+
+    /** Returns the URL of a reverse proxy. `handle(request, forward)` returns `{ status, body, headers }`. */
+    async function gateway(handle) {
+      const listener = http.createServer(async (request, response) => {
+        try {
+          const { status, body, headers } = await handle(request, () => forward(request));
+          response.writeHead(status, headers).end(body);
+        } catch {
+          response.writeHead(502).end();
+        }
+      });
+      await once(listener.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => listener.close().closeAllConnections());
+      return `http://127.0.0.1:${listener.address().port}`;
+    }
+
+    return body({ t, open, faultProxy, gateway, client: open(), name: `invoices/${randomUUID()}` });
+  });
+}
+
+async function forward(request) {
+  const { method, headers, url } = request;
+  const [answer] = await once(
+    request.pipe(http.request(server.url + url, { method, headers, agent: false })),
+    'response',
+  );
+  return { status: answer.statusCode, body: await buffer(answer), headers: { etag: answer.headers.etag ?? '' } };
+}
