@@ -101,7 +101,7 @@ test('H5 W3 a holder, a waiter and a watch survive the death of the leader', asy
   await guard.release();
   assert((await waiting) > guard.token);
   const { value } = await changed;
-  assert.equal((value.record ?? value.records[0]).text, 'still held');
+  assert.equal(value.record.text, 'still held');
 });
 
 test('TLS, a client certificate and a password come from options or variables', async ({ t, open, name }) => {
