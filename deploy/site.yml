@@ -20,6 +20,7 @@ nav:
       - Java: java.md
       - Spring Boot: spring.md
       - Python: python.md
+      - Node: node.md
       - HTTP: http.md
       - Fencing: fencing.md
       - Records: records.md
@@ -48,13 +49,14 @@ nav:
           - Java: reference/java-details.md
           - Spring and ShedLock: reference/spring-details.md
           - Python: reference/python-details.md
+          - Node: reference/node-details.md
           - Fences: reference/fence-details.md
           - PostgreSQL: reference/postgresql-details.md
           - DynamoDB: reference/dynamodb-details.md
       - Protocols:
           - HTTP routes: reference/routes.md
           - HTTP details: reference/http-details.md
-          - curl, Node and Go: languages.md
+          - curl and Go: languages.md
           - Native protocol: protocol.md
       - Server:
           - Packages: reference/packages.md

@@ -9,8 +9,8 @@ import sys
 import pytest
 from servers import LIMIT, PACKAGE, ROOT, environment
 
-FILES = {"python": "example.py", "sh": "example.sh", "js": "lock.mjs", "go": "lock.go"}
-TOOLS = {"python": [sys.executable], "sh": ["sh", "curl", "jq", "setsid", "timeout"], "js": ["node"], "go": ["go"]}
+FILES = {"python": "example.py", "sh": "example.sh", "go": "lock.go"}
+TOOLS = {"python": [sys.executable], "sh": ["sh", "curl", "jq", "setsid", "timeout"], "go": ["go"]}
 JOB = '#!/bin/sh\necho "step 0 with token $CLAVIGER_TOKEN"\nread -r status\nexit "$status"\n'
 
 
@@ -24,7 +24,7 @@ def prepare(language, folder):
     for tool in TOOLS[language]:
         if not shutil.which(tool):
             pytest.skip(f"there is no {tool}")
-    if language in ("js", "go"):
+    if language == "go":
         shutil.copy(ROOT / "examples/http" / FILES[language], folder)
     else:
         (folder / FILES[language]).write_text(blocks(language)[0])

@@ -32,7 +32,7 @@ def test_an_example_does_no_work_after_a_refusal(example, client):
     assert process.returncode != 0 and output == ""
 
 
-@pytest.mark.parametrize("example", ["python", "js", "go"], indirect=True)
+@pytest.mark.parametrize("example", ["python", "go"], indirect=True)
 def test_an_example_fails_and_releases_after_a_revocation(example, server):
     with example() as process:
         process.stdout.readline()
@@ -77,7 +77,7 @@ def test_at_a_terminal_the_job_of_the_script_reads_an_answer_and_stops_at_ctrl_c
     assert process.returncode == 1 and server.is_free("deploy")
 
 
-@pytest.mark.parametrize("example", ["js", "go"], indirect=True)
+@pytest.mark.parametrize("example", ["go"], indirect=True)
 def test_an_example_says_why_it_has_no_answer_and_shows_no_secret(example):
     for wrong in "", "any:sesame@", "http://any:sesame@":
         with example(wrong) as process:

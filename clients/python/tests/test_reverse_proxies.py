@@ -65,7 +65,7 @@ def test_H8_the_configuration_of_the_manual_names_the_client_and_keeps_the_prefi
 def test_H7_holders_and_waiters_go_on_through_a_restart(server, ports, tmp_path_factory, monkeypatch):
     monkeypatch.setenv("CLAVIGER_PASSWORD", PASSWORD)
     nginx, haproxy = ports["nginx", "defaults"], ports["haproxy", "defaults"]
-    examples = {language: prepare(language, tmp_path_factory.mktemp("example")) for language in ("sh", "js", "go")}
+    examples = {language: prepare(language, tmp_path_factory.mktemp("example")) for language in ("sh", "go")}
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(claviger.connect(f"http://127.0.0.1:{port}/locks/")) for port in ports.values()]
         names = "deploy", "second", "third", "fourth"
@@ -77,9 +77,9 @@ def test_H7_holders_and_waiters_go_on_through_a_restart(server, ports, tmp_path_
         }
         for process in waiters.values():
             print(0, file=process.stdin, flush=True)
-        until(lambda: len(json.loads(call(nginx, "GET", "/api/v1/lock?name=deploy")[1])["lock"]["waiters"]) == 6)
+        until(lambda: len(json.loads(call(nginx, "GET", "/api/v1/lock?name=deploy")[1])["lock"]["waiters"]) == 4)
         server.kill()
-        assert "502" in waiters["js", nginx].stderr.readline()
+        assert any("502" in line for line in waiters["go", nginx].stderr)
         server.start()
         server.ready()
         for lease in held:
