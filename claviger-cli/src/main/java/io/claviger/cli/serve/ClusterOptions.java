@@ -26,9 +26,9 @@ final class ClusterOptions {
 
     @Option(
             name = "--node-listen",
-            label = "ADDRESS",
+            label = "HOST[:PORT]",
             converter = Converters.Word.class,
-            description = "listen for nodes on this HOST[:PORT], as behind NAT")
+            description = "listen for nodes here, as behind NAT")
     private Optional<String> listen = Optional.empty();
 
     @Option(name = "--node-ca", label = "FILE", description = "the CA of the nodes' certificates (PEM)")

@@ -45,8 +45,7 @@ import picocli.CommandLine.Model.OptionSpec;
             "Every option can also be a variable (CLAVIGER_TEXT_PORT=7000) or a line of the file (text-port: 7000).",
             "The command line comes first, then the variable, then the file."
         },
-        footer =
-                "Exit status: 0 stopped, 1 cannot start, 2 wrong option, variable or file, 70 halted, usually because the disk failed.")
+        footer = "Exit status: 0 stopped, 1 cannot start, 2 wrong setting, 70 halted (see log).")
 public final class ServeCommand extends CliCommand {
     /** The usual name of the configuration file. */
     public static final String FILE = "server.yaml";
