@@ -173,15 +173,15 @@ public final class LeaderElection {
      * The listener runs on the client's executor, in one thread at a time, and gets the changes in their order.
      *
      * <p><b>Missed changes.</b> The observer is a {@link Watch}, so a server tells it each change at once. Without
-     * {@link Capability#PUSHED_CHANGES} it polls, and does not see a leader, or a time without one, between two polls.
+     * {@link Capability#PUSHED_CHANGES}, or at a limit of watches, it polls.
+     * It then does not see a leader, or a time without one, between two polls.
      * A change is then reported after at most {@link ElectionOptions#observeEvery}, one round trip, and the time that the
      * previous call of the listener takes. The next pause starts when the listener returns, so a listener that never
      * returns gets no more calls.
      *
      * <p><b>Failures.</b> While the server does not answer, the observer keeps trying and does not call the listener.
      * An exception from the listener goes to the uncaught exception handler of its thread, and the observer continues.
-     * If the client's identity may not see the election, or the server has too many watches,
-     * the observation ends, and that handler gets the
+     * If the client's identity may not see the election, the observation ends, and that handler gets the
      * {@link RejectedException}.
      *
      * @return the observation, which ends when it or the client is closed

@@ -7,12 +7,15 @@ import io.claviger.Watch;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import io.claviger.spi.Callbacks;
+import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.WatchRequest;
 import io.claviger.watch.FeedWatch;
+import io.claviger.watch.PollingFeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
@@ -20,19 +23,34 @@ import java.util.function.Consumer;
  * {@link LeaderElection#observe}. It is a {@link Watch} of the election's lock. Thread-safe.
  */
 public final class LeaderObservation implements AutoCloseable {
+    private final LockBackend backend;
     private final String name;
-    private final Watch watch;
+    private final WatchRequest request;
+    private final Leaders leaders;
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     LeaderObservation(LockBackend backend, String name, Duration every, Consumer<Optional<Leader>> listener) {
+        this.backend = backend;
         this.name = name;
-        this.watch = FeedWatch.start(
-                backend.watchLocks(new WatchRequest(name, false, every)),
-                backend.executor(),
-                new Leaders(name, listener));
-        var unused = watch.ended().exceptionally(failure -> {
-            // Otherwise the listener would wait for a leader for ever, and nobody would know why.
-            if (Callbacks.cause(failure) instanceof RejectedException refusal
-                    && (Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.LIMIT))) {
+        this.request = new WatchRequest(name, false, every);
+        this.leaders = new Leaders(name, listener);
+        follow(backend.watchLocks(request));
+    }
+
+    private void follow(ChangeFeed<LockChange> feed) {
+        Watch watch = FeedWatch.start(feed, backend.executor(), change -> {
+            if (!closed.isDone()) {
+                leaders.accept(change);
+            }
+        });
+        var unused = closed.thenRun(watch::close);
+        unused = watch.ended().exceptionally(failure -> {
+            if (Reasons.has(failure, Denial.LIMIT) && !(feed instanceof PollingFeed)) {
+                // Unlike watches, observations have no limit.
+                follow(PollingFeed.ofLocks(backend, request));
+            } else if (Callbacks.cause(failure) instanceof RejectedException refusal
+                    && Reasons.has(refusal, Denial.ROLE)) {
+                // Otherwise the listener would wait for a leader for ever, and nobody would know why.
                 Callbacks.run(backend.executor(), () -> {
                     throw refusal;
                 });
@@ -47,7 +65,7 @@ public final class LeaderObservation implements AutoCloseable {
      */
     @Override
     public void close() {
-        watch.close();
+        closed.complete(null);
     }
 
     @Override

@@ -70,6 +70,11 @@ public final class ChangeCursor {
         return batch;
     }
 
+    /** Returns how many commands the next read has to search at most. */
+    public long commandsBehind() {
+        return waits ? 0 : log.state().lastIndex - position;
+    }
+
     void changed() {
         waits = false;
         position = log.state().lastIndex - 1;

@@ -19,7 +19,7 @@ final class WatchLimits {
     private static final int MAX_LOCK_PREFIXES = 64;
 
     /** The memory of a watch, without the characters of its name. */
-    private static final int WATCH_BYTES = 320;
+    private static final int WATCH_BYTES = 352;
 
     private final List<Limit> limits;
 

@@ -158,6 +158,11 @@ public final class Watches {
             return asked;
         }
 
+        /** Returns a measure of the work of the next {@link #read}. The watch must not be interrupted. */
+        public long commandsBehind() {
+            return cursor == null ? 0 : cursor.commandsBehind();
+        }
+
         /** Returns whether the client must continue elsewhere, because this server closes or no longer leads. */
         public boolean isInterrupted() {
             return closed || failed || (cursor != null && !cursor.isServed());

@@ -14,8 +14,8 @@ import java.util.Set;
 final class NativeWatches implements Watches.Owner {
     private static final int MAX_WATCHES = 1_000;
 
-    /** After this many watches and changes, other tasks of the engine's thread have their turn. */
-    private static final int WORK_PER_TURN = 256;
+    /** After this many watches, searched commands and changes, other tasks of the engine's thread have their turn. */
+    private static final int WORK_PER_TURN = 1_024;
 
     private final NativeSessions sessions;
     private final Caller caller;
@@ -89,7 +89,7 @@ final class NativeWatches implements Watches.Owner {
 
     private void answer() {
         scheduled = false;
-        int work = 0;
+        long work = 0;
         while (work++ < WORK_PER_TURN && !woken.isEmpty() && target.hasRoom()) {
             Watches.Watcher watcher = woken.iterator().next();
             woken.remove(watcher);
@@ -97,6 +97,7 @@ final class NativeWatches implements Watches.Owner {
                 target.interrupt();
                 return;
             }
+            work += watcher.commandsBehind();
             Response.OfWatch answer = watcher.read(false).orElse(null);
             if (answer instanceof Response.Changes changes) {
                 // Even a short snapshot may have read all names.
