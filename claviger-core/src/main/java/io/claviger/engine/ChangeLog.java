@@ -19,6 +19,7 @@ public final class ChangeLog {
     public static final long MAX_BYTES = 32L * 1024 * 1024;
 
     private static final int MAX_JUMPS = 1_024;
+    private static final int MAX_LEFT_BEHIND = 128;
 
     private final MachineState state;
     private final Topic records;
@@ -29,6 +30,9 @@ public final class ChangeLog {
 
     /** The ends in this command after which a lock had waiters but no holder, by its name. */
     private final Map<String, ChangeRing.Slot> vacated = new TreeMap<>();
+
+    /** The newest grants that have left their sessions, by token. The state no longer has their labels and actors. */
+    private final TreeMap<Long, Change.Granted> leftBehind = new TreeMap<>();
 
     private long cursors;
     private long closedCursors;
@@ -94,15 +98,24 @@ public final class ChangeLog {
         add(locks, grantOf(claim));
     }
 
+    /** Notes that a grant is about to be handed off, or to stay only for its minimum time. */
+    void leavesSession(Claim claim) {
+        leftBehind.putIfAbsent(claim.number, grantOf(claim));
+        if (leftBehind.size() > MAX_LEFT_BEHIND) {
+            leftBehind.pollFirstEntry();
+        }
+    }
+
     /** Notes that a holder or a waiter is about to leave its lock. */
     void leaves(Claim claim, EndedGrant.Cause cause) {
         LockState lock = claim.lock;
         if (claim.holds()) {
+            Change.Granted former = claim.hasSession() ? null : leftBehind.remove(claim.number);
             boolean last = lock.used() == claim.permits && cause != EndedGrant.Cause.HANDED_OFF;
             ChangeRing.Slot slot = add(
                     locks,
                     new Change.Ended(
-                            grantOf(claim),
+                            former == null ? grantOf(claim) : former,
                             causeOf(claim, cause),
                             claim.heldNanos(state.nowNanos),
                             last && lock.queue == null));

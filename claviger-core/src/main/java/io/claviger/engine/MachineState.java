@@ -259,6 +259,9 @@ final class MachineState {
 
     /** Moves a grant out of its session and gives it another key. The waiters are not affected. */
     void park(Claim claim, OwnerKey ticket, long parkNanos) {
+        if (changes != null) {
+            changes.leavesSession(claim);
+        }
         Claim parked = successor(claim, parking, ticket, parkNanos);
         parked.number = claim.number;
         parked.renewByKeyOnly();
@@ -285,6 +288,9 @@ final class MachineState {
 
     /** Takes a grant away from its holder, but keeps the permits taken until the minimum time has passed. */
     void keep(Claim claim) {
+        if (changes != null) {
+            changes.leavesSession(claim);
+        }
         count(claim, -1);
         if (claim.hasActor()) {
             actors.remove(claim);

@@ -187,7 +187,8 @@ public final class WatchCommand extends CliCommand {
         if (subject.endsWith("*")) {
             literal.refuse(
                     "--prefix",
-                    "* is no wildcard. Use --prefix " + LockWords.quoted(subject.substring(0, subject.length() - 1)));
+                    "selects several names, and * is no wildcard. Use --prefix "
+                            + LockWords.quoted(subject.substring(0, subject.length() - 1)));
         }
         literal.check(subject);
     }
