@@ -44,9 +44,10 @@ class BrokenLocksTest {
     private static void assertPassesEverything(Events tests) {
         assertThat(failures(tests)).isEmpty();
         assertThat(tests.skipped().count()).isZero();
-        // The simple lock service supports neither hand-offs nor deadlock detection.
+        // The simple lock service has no hand-offs, deadlock detection, pushed changes or listing of locks.
         assertThat(tests.aborted().stream().map(BrokenLocksTest::reason))
-                .allMatch(reason -> reason.endsWith("HAND_OFF") || reason.endsWith("DEADLOCK_DETECTION"));
+                .allMatch(reason ->
+                        reason.matches(".*(HAND_OFF|DEADLOCK_DETECTION|PUSHED_CHANGES|cannot list its locks.*)"));
         assertThat(tests.succeeded().count()).isGreaterThanOrEqualTo(100);
     }
 

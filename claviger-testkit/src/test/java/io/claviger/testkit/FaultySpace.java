@@ -65,7 +65,8 @@ final class FaultySpace implements ContractBackend {
 
     @Override
     public Set<Capability> capabilities() {
-        return EnumSet.complementOf(EnumSet.of(Capability.HAND_OFF, Capability.DEADLOCK_DETECTION));
+        return EnumSet.complementOf(
+                EnumSet.of(Capability.HAND_OFF, Capability.DEADLOCK_DETECTION, Capability.PUSHED_CHANGES));
     }
 
     @Override
