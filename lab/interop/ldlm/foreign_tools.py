@@ -19,7 +19,7 @@ STRESS_SECONDS = 30
 
 SCHEMATHESIS = 'schemathesis==4.32.5'
 
-OWN_API = '^/api/v1/(requests/|record$)'
+OWN_API = '^/api/v1/(changes|requests/|record$)'
 
 # A valid call can find a lock taken, a request gone or a condition failed. 400 is for rules between two fields.
 OWN_SETTINGS = '''
