@@ -8,6 +8,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions.IsVisibleOptions;
 import com.microsoft.playwright.options.AriaRole;
+import io.claviger.Lease;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
@@ -86,7 +87,8 @@ class ConsoleFaultsE2eTest extends BrowserTest {
         server.close();
         assertShows(page.getByRole(AriaRole.ALERT), "No response from " + NAMED_HOST);
         startAt(http, password("right"));
-        client("right", "flyway", "db-1").lock("db/migrate").acquire();
+        Lease held = client("right", "flyway", "db-1").lock("db/migrate").acquire();
+        held.onLost(reason -> held.close());
         press("Force release…");
         press("Stop flyway");
         assertShows(main(), "by the console at 127.0.0.1");
