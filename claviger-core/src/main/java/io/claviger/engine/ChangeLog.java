@@ -18,10 +18,14 @@ public final class ChangeLog {
     /** The most memory of both rings together. */
     public static final long MAX_BYTES = 32L * 1024 * 1024;
 
+    /** The most changes of locks until one is watched here. A full ring of short-lived objects slows each garbage collection. */
+    private static final int UNWATCHED_LOCK_CHANGES = 4_096;
+
     private static final int MAX_JUMPS = 1_024;
     private static final int MAX_LEFT_BEHIND = 128;
 
     private final MachineState state;
+    private final int maxChanges;
     private final Topic records;
     private final Topic locks;
 
@@ -42,8 +46,11 @@ public final class ChangeLog {
 
     ChangeLog(MachineState state, int maxChanges, long maxBytes) {
         this.state = state;
+        this.maxChanges = maxChanges;
         this.records = new Topic(new ChangeRing(state.lastIndex, maxChanges, maxBytes / 2), new WaitingCursors());
-        this.locks = new Topic(new ChangeRing(state.lastIndex, maxChanges, maxBytes / 2), new WaitingCursors());
+        this.locks = new Topic(
+                new ChangeRing(state.lastIndex, Math.min(maxChanges, UNWATCHED_LOCK_CHANGES), maxBytes / 2),
+                new WaitingCursors());
     }
 
     /**
@@ -54,6 +61,7 @@ public final class ChangeLog {
      *     neither the engine nor a cursor
      */
     public ChangeCursor open(Selection selection, long position, Runnable wake) {
+        topicOf(selection).ring.growTo(maxChanges);
         Map.Entry<Long, Long> jump = jumps.floorEntry(position);
         boolean known = position > 0 && position <= state.lastIndex && (jump == null || position >= jump.getValue());
         return new ChangeCursor(this, ++cursors, selection, known ? position : ChangeCursor.NO_POSITION, wake);

@@ -12,7 +12,7 @@ final class ChangeRing {
     /** The memory of a slot with its change, without texts and value. */
     private static final int SLOT_BYTES = 192;
 
-    private final int maxChanges;
+    private int maxChanges;
     private final long maxBytes;
     private final ArrayDeque<Slot> slots = new ArrayDeque<>();
     private long bytes;
@@ -41,6 +41,10 @@ final class ChangeRing {
         this.floor = floor;
         this.maxChanges = maxChanges;
         this.maxBytes = maxBytes;
+    }
+
+    void growTo(int changes) {
+        maxChanges = changes;
     }
 
     void add(Slot slot) {

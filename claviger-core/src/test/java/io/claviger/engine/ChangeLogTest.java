@@ -115,6 +115,20 @@ class ChangeLogTest {
     }
 
     @Test
+    void theRingOfLocksGrowsWithItsFirstWatch() {
+        bench.restart();
+        ChangeLog large = bench.machine().keepChanges(ChangeLog.MAX_CHANGES, ChangeLog.MAX_BYTES);
+        for (boolean watched : List.of(false, true)) {
+            long start = now();
+            for (int i = 0; i < 2_100; i++) {
+                bench.acquire(1, "lock", i);
+                bench.release(1, i);
+            }
+            assertThat(read(large.open(LOCKS, start, () -> {})).isSnapshot()).isEqualTo(!watched);
+        }
+    }
+
+    @Test
     void aLockIsFreeIfItsWaitersEndWithItsHolder() {
         bench.acquire(1, "lock", 1);
         bench.acquire(1, "lock", 2);
