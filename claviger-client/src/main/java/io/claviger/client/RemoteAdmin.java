@@ -8,7 +8,10 @@ import io.claviger.client.AdminConnection.EndedException;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
+import io.claviger.engine.LockView;
+import io.claviger.engine.LockView.ClaimView;
 import io.claviger.engine.OwnerKey;
+import io.claviger.engine.SessionKind;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Denial;
@@ -43,6 +46,8 @@ import java.util.function.LongFunction;
  * The message is one line.
  */
 public final class RemoteAdmin implements AutoCloseable {
+    private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
+
     /** Maximum number of names or sessions on a page, and of waiters listed for a name. */
     public static final int MAX_PAGE = Protocol.MAX_PAGE;
 
@@ -243,7 +248,7 @@ public final class RemoteAdmin implements AutoCloseable {
     public LockPage locks(String prefix, String after, int limit) {
         Response.Locks page =
                 (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
-        return new LockPage(page.locks().stream().map(AdminViews::lock).toList(), page.more());
+        return new LockPage(page.locks().stream().map(RemoteAdmin::lockOf).toList(), page.more());
     }
 
     /**
@@ -268,7 +273,7 @@ public final class RemoteAdmin implements AutoCloseable {
         List<Wait> cycle = found.suspectedCycle().stream()
                 .map(wait -> new Wait(wait.actor(), wait.name()))
                 .toList();
-        return found.locks().stream().findFirst().map(view -> new Report(AdminViews.lock(view), cycle));
+        return found.locks().stream().findFirst().map(view -> new Report(lockOf(view), cycle));
     }
 
     private Response.Locks readLock(String name, int maxWaiters) {
@@ -283,7 +288,7 @@ public final class RemoteAdmin implements AutoCloseable {
             long from = after;
             page = (Response.Sessions) ask(number -> new Request.ListSessions(number, from, MAX_PAGE));
             for (SessionView session : page.sessions()) {
-                each.accept(AdminViews.session(session));
+                each.accept(sessionOf(session));
                 after = session.id();
             }
         } while (page.more() && !page.sessions().isEmpty());
@@ -327,7 +332,7 @@ public final class RemoteAdmin implements AutoCloseable {
     /** Returns the state of the server. */
     public ServerStatus status() {
         Response.ServerState state = ((Response.Status) ask(Request.ReadStatus::new)).state();
-        return AdminViews.status(state);
+        return statusOf(state);
     }
 
     /**
@@ -503,7 +508,7 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private long readNewestToken(String name) {
         List<Lock> found = readLock(name, NO_WAITERS).locks().stream()
-                .map(AdminViews::lock)
+                .map(RemoteAdmin::lockOf)
                 .toList();
         if (found.stream().anyMatch(lock -> lock.unlistedPermits() > 0)) {
             return status().lastToken();
@@ -523,5 +528,63 @@ public final class RemoteAdmin implements AutoCloseable {
 
     private Response ask(LongFunction<Request> form) {
         return servers.query(form, ANSWER_NANOS);
+    }
+
+    private static ServerStatus statusOf(Response.ServerState state) {
+        return new ServerStatus(
+                state.version(),
+                Duration.ofNanos(state.uptimeNanos()),
+                state.durability(),
+                state.lastIndex(),
+                state.lastToken(),
+                state.locks(),
+                state.sessions(),
+                state.holders(),
+                state.waiters(),
+                state.ports().stream()
+                        .map(port -> new Front(port.protocol(), port.address(), port.connections()))
+                        .toList(),
+                state.heapUsed(),
+                state.heapMax());
+    }
+
+    private static Lock lockOf(LockView view) {
+        return new Lock(
+                view.name(),
+                view.capacity(),
+                view.available(),
+                view.holders().stream().map(RemoteAdmin::claim).toList(),
+                view.waiters().stream().map(RemoteAdmin::claim).toList(),
+                view.waiting());
+    }
+
+    private static Claim claim(ClaimView view) {
+        return new Claim(
+                view.session(),
+                view.label(),
+                view.permits(),
+                view.token() == 0 ? OptionalLong.empty() : OptionalLong.of(view.token()),
+                Duration.ofSeconds(view.seconds()),
+                left(view.leaseLeftNanos()),
+                view.revoked(),
+                Optional.of(view.actor()).filter(actor -> !actor.isEmpty()),
+                view.parked(),
+                view.kept(),
+                Optional.of(view.key()).filter(key -> !key.equals(HIDDEN)).map(OwnerKey::text));
+    }
+
+    private static Session sessionOf(SessionView view) {
+        return new Session(
+                view.id(),
+                view.label(),
+                view.kind() == SessionKind.CONNECTION,
+                view.attachment(),
+                Duration.ofNanos(view.ageNanos()),
+                left(view.leftNanos()),
+                view.claims());
+    }
+
+    private static Optional<Duration> left(long nanos) {
+        return nanos == Long.MAX_VALUE ? Optional.empty() : Optional.of(Duration.ofNanos(nanos));
     }
 }
