@@ -178,4 +178,102 @@ class ChangeLogTest {
         }
         assertThat(bench.machine().snapshot()).isEqualTo(plain.machine().snapshot());
     }
+
+    @Test
+    void W6_snapshotsAndChangesHaveOnlySelectedNamesThatAreVisible() {
+        long start = now();
+        List<String> names = List.of("a/2", "a/hidden", "b", "a/1");
+        for (String name : names) {
+            put(name, 1);
+            bench.acquire(1, name, names.indexOf(name));
+        }
+        for (boolean ofLocks : List.of(false, true)) {
+            assertThat(visible(new Selection(ofLocks, "a/", true), 0)).containsExactly("a/1", "a/2");
+            assertThat(visible(new Selection(ofLocks, "a/", true), start)).containsExactly("a/2", "a/1");
+            assertThat(visible(new Selection(ofLocks, "a/2", false), 0)).containsExactly("a/2");
+        }
+    }
+
+    private Stream<String> visible(Selection selection, long position) {
+        ChangeCursor cursor = log.open(selection, position, () -> {});
+        return cursor.read(name -> !name.endsWith("hidden")).orElseThrow().changes().stream()
+                .map(Change::name);
+    }
+
+    @Test
+    void aCursorWaitsUntilAChange_aReset_orTheEndOfAllCursors() {
+        List<Long> woken = new ArrayList<>();
+        ChangeCursor cursor = log.open(RECORDS, 0, () -> woken.add(now()));
+        assertThat(read(cursor).isEmpty()).as("a snapshot without records").isFalse();
+        bench.tick();
+        assertThat(cursor.commandsBehind()).isZero();
+        assertThat(read(cursor)).matches(batch -> batch.isEmpty() && batch.position() == now());
+        put("a", 1);
+        assertThat(cursor.commandsBehind()).isOne();
+        assertThat(read(cursor).isEmpty()).isFalse();
+        cursor.reset();
+        cursor.reset();
+        put("b", 1);
+        assertThat(read(cursor).isSnapshot()).isTrue();
+        bench.machine().closeCursors();
+        assertThat(cursor.isServed()).isFalse();
+        put("c", 1);
+        cursor.reset();
+        assertThat(woken).containsExactly(now() - 2);
+        assertThat(bench.machine().keepChanges(1, 1)).isSameAs(log);
+        assertThat(after(RECORDS, now() - 1).changes()).map(Change::name).containsExactly("c");
+    }
+
+    @Test
+    void S13_expiriesAreChanges_andALatePutHasTheTimeThatIsLeft() {
+        Duration second = Duration.ofSeconds(1);
+        bench.open(3, second.multipliedBy(2));
+        long start = now();
+        bench.acquire(1, "pair", 1, 1, 2, second, Command.Waiting.NEVER);
+        bench.acquire(3, "pair", 2, 1, 2, Duration.ZERO, Command.Waiting.NEVER);
+        bench.acquire(2, "pair", 3, 1, 2, Duration.ZERO, Command.Waiting.QUEUE);
+        bench.withdraw(2, 3);
+        bench.apply(new Command.PutRecord(
+                FIRST, "k", Bytes.copyOf(new byte[1]), second.toNanos(), Command.ANY_VERSION, Optional.empty()));
+        for (int i = 0; i < 2; i++) {
+            bench.advance(second.plusMillis(500));
+            bench.tick();
+        }
+        assertThat(ends(start)).containsExactly("LEASE_EXPIRED false", "SESSION_EXPIRED true");
+        List<Change> changes = after(RECORDS, start).changes();
+        assertThat(((Change.Put) changes.get(0)).record().leftNanos()).isZero();
+        assertThat(changes).hasSize(2).endsWith(new Change.Removed("k", true));
+    }
+
+    @Test
+    void W4_aCommandWithMoreThanABatchGivesASnapshot_andLocksCountInItsLimit() {
+        bench.restart();
+        ChangeLog large = bench.machine().keepChanges(1_000, ChangeLog.MAX_BYTES);
+        IntStream.range(0, 80).forEach(i -> bench.acquire(1, i + "x".repeat(60_000), i));
+        assertThat(large.open(LOCKS, 0, () -> {}).read(name -> true)).isEmpty();
+        bench.end(1);
+        assertThat(read(large.open(LOCKS, now() - 1, () -> {}))).isEqualTo(new ChangeBatch(now(), true, List.of()));
+        SnapshotSize size = new SnapshotSize();
+        IntStream.range(0, SnapshotSize.MAX_ENTRIES).forEach(i -> size.add(1));
+        assertThat(size.fits()).isTrue();
+        size.add(1);
+        assertThat(size.fits()).isFalse();
+    }
+
+    @Test
+    void W2_aSkippedPositionStaysUnknownAfterManyRestarts() {
+        long skipped = now() + 5;
+        IntStream.range(0, 1_100).forEach(i -> bench.apply(new Command.RaiseCounters(now() + 10)));
+        bench.apply(new Command.RaiseCounters(1));
+        assertThat(after(RECORDS, skipped).isSnapshot()).isTrue();
+        assertThat(after(RECORDS, now() - 1).isSnapshot()).isFalse();
+    }
+
+    @Test
+    void onlyAPrefixMayBeEmpty_andAKeyIsShorterThanAName() {
+        String text = "x".repeat(Limits.MAX_RECORD_KEY_LENGTH + 1);
+        assertThat(List.of(RECORDS, new Selection(true, text, false))).allMatch(Selection::isValid);
+        assertThat(List.of(new Selection(true, "", false), new Selection(false, text, false)))
+                .noneMatch(Selection::isValid);
+    }
 }

@@ -126,4 +126,15 @@ class HoldingsTest {
                 .extracting(RecordView::key)
                 .containsExactly("b2", "b3");
     }
+
+    @Test
+    void A6_theSessionOfAWriteCountsApart() {
+        bench.apply(new Command.OpenSession(
+                4, SessionKind.TIMED, AuxiliarySessions.WRITE_NANOS, AuxiliarySessions.secret(4, 1), "", "@a"));
+        assertThat(holdings().writes("@a")).isOne();
+        assertThat(holdings().sessions("@a")).isEqualTo(2);
+        bench.end(4);
+        assertThat(holdings().writes("@a")).isZero();
+        assertThat(holdings().sessions("@a")).isEqualTo(2);
+    }
 }
