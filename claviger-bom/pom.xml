@@ -201,6 +201,7 @@
                 <include>io/claviger/server/FrontAddress.java</include>
                 <include>io/claviger/server/ServerStartException.java</include>
                 <include>io/claviger/server/security/Security.java</include>
+                <include>io/claviger/server/security/TrustedProxies.java</include>
                 <include>io/claviger/cli/Main.java</include>
                 <include>io/claviger/wire/HistoryEvent.java</include>
                 <include>io/claviger/tls/BadSecurityFileException.java</include>

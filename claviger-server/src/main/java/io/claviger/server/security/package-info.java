@@ -2,7 +2,8 @@
  * Protects connections with TLS, passwords, and limits against attacks. Each server has one
  * {@link io.claviger.server.security.Guard}, which all fronts share.
  *
- * <p>{@link io.claviger.server.security.Security} is for users. All other classes are internal, and may change in
+ * <p>{@link io.claviger.server.security.Security} and {@link io.claviger.server.security.TrustedProxies} are for users.
+ * All other classes are internal, and may change in
  * any release.
  */
 @NullMarked
