@@ -367,9 +367,9 @@ class AdminApiE2eTest {
         JsonObject paths = get("/openapi.json").getAsJsonObject("paths");
         Set<String> described = new TreeSet<>();
         paths.keySet().stream()
-                .filter(path -> path.matches("/metrics|/health/.*|/api/v1/(?!requests/|record$).*"))
+                .filter(path -> path.matches("/metrics|/(health|node)/.*|/api/v1/(?!requests/|record$|changes$).*"))
                 .forEach(described::add);
-        assertThat(described).hasSize(15).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
+        assertThat(described).hasSize(17).contains("/api/v1/unlock", "/metrics", "/health/ready", "/health/serving");
         for (String path : described) {
             if (path.startsWith("/api/") && paths.getAsJsonObject(path).has("get")) {
                 JsonElement properties = paths.getAsJsonObject(path)
