@@ -242,6 +242,7 @@ class ServeE2eTest {
                 http-port: 3145
                 ipc-socket: off
                 insecure: false
+                election-timeout: 1500ms
                 no-clear-on-disconnect: false
                 rest-session-timeout: 10m
                 allow-shutdown: true
