@@ -10,18 +10,16 @@ export class Cancellation {
   #end?: { reason: Error };
 
   static of(signal: AbortSignal | undefined): Cancellation | undefined {
-    if (signal && !this.#ofSignals.has(signal)) {
-      const created = new Cancellation();
-      const cancel = (): void => created.cancel(signal.reason as Error);
-      if (signal.aborted) cancel();
-      else signal.addEventListener('abort', cancel, { once: true });
-      this.#ofSignals.set(signal, created);
-    }
+    if (signal && !this.#ofSignals.has(signal)) this.#ofSignals.set(signal, new SignalCancellation(signal));
     return signal && this.#ofSignals.get(signal);
   }
 
   get isCancelled(): boolean {
     return this.#end !== undefined;
+  }
+
+  protected get hasListeners(): boolean {
+    return this.#listeners.size > 0;
   }
 
   check(): void {
@@ -46,6 +44,36 @@ export class Cancellation {
   follow(...others: (Cancellation | undefined)[]): () => void {
     const removers = others.map(other => other?.listen(reason => this.cancel(reason)));
     return () => removers.forEach(remove => remove?.());
+  }
+}
+
+/** Listens to a signal only during a wait, because Node never collects an `AbortSignal.any` that has a listener. */
+class SignalCancellation extends Cancellation {
+  constructor(private readonly signal: AbortSignal) {
+    super();
+  }
+
+  readonly #read = (): void => {
+    if (this.signal.aborted) this.cancel(this.signal.reason as Error);
+  };
+
+  override get isCancelled(): boolean {
+    this.#read();
+    return super.isCancelled;
+  }
+
+  override check(): void {
+    this.#read();
+    super.check();
+  }
+
+  override listen(listener: (reason: Error) => void): () => void {
+    if (!this.isCancelled && !this.hasListeners) this.signal.addEventListener('abort', this.#read, { once: true });
+    const remove = super.listen(listener);
+    return () => {
+      remove();
+      if (!this.hasListeners) this.signal.removeEventListener('abort', this.#read);
+    };
   }
 }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ConflictError, LockBusyError, LockLostError } from 'claviger';
 import { aborted, server, test } from './servers.mjs';
@@ -81,6 +82,29 @@ test('S9 a signal withdraws a request at any moment', async ({ client, name }) =
     }
   }
   await assert.rejects(client.withLock(name, assert.fail, { signal: AbortSignal.abort() }), { name: 'AbortError' });
+});
+
+test('a signal has a listener only while a call waits', async ({ client, name }) => {
+  const controller = new AbortController();
+  const signal = AbortSignal.any([controller.signal]);
+  const watch = client.watch(name, { signal });
+  for (const call of [
+    () => client.withLock(name, () => {}, { signal }),
+    () => client.pool(name, ['a']).withItem(() => {}, { signal }),
+    () => client.once(name, 'v1', { signal }).run(() => {}),
+    () => client.records.put(name, 'a', { signal }),
+    () => watch.next().then(() => watch.return()),
+  ]) {
+    await call();
+    assert.deepEqual(getEventListeners(signal, 'abort'), [], String(call));
+  }
+  await client.withLock(name, async () => {
+    const waiting = client.acquire(name, { signal });
+    await client.records.get(name, { signal });
+    assert.equal(getEventListeners(signal, 'abort').length, 1);
+    controller.abort();
+    await assert.rejects(waiting, { name: 'AbortError' });
+  });
 });
 
 test('waiters beyond the places in the queue time out, and close withdraws the others', async ({
