@@ -21,10 +21,16 @@ const PROGRAM = `${process.env.DIST}/bin/claviger`;
 const work = mkdtempSync(`${tmpdir()}/claviger-node-`);
 const children = [];
 const warnings = [];
+let latest = { title: 'the start of the server', began: 0 };
 
 for (const name of Object.keys(process.env)) if (name.startsWith('CLAVIGER_')) delete process.env[name];
 process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
-process.on('SIGTERM', () => process.exit(143));
+// This exit leaves no summary, so its message must tell a slow run from a test that hangs.
+process.on('SIGTERM', () => {
+  const [total, own] = [0, latest.began].map(since => Math.round(process.uptime() - since));
+  console.error(`stopped by SIGTERM after ${total} s, ${own} s into: ${latest.title}`);
+  process.exit(143);
+});
 process.on('exit', () => {
   stopAll();
   rmSync(work, { recursive: true, force: true, maxRetries: 5 });
@@ -130,6 +136,8 @@ await connect(server.url, { connectTimeoutMs: LIMIT }).withLock('warm-up', () =>
 /** Declares a test with a client, a name of its own, and ways to open what ends with it. */
 export function test(title, body) {
   it(title, { timeout: 3 * LIMIT }, t => {
+    latest = { title, began: process.uptime() };
+
     function open(url = server.url, options = {}) {
       const client = connect(url, { connectTimeoutMs: LIMIT, label: 'the test', ...options });
       t.after(() => client.close({ timeoutMs: 0 }));
