@@ -13,6 +13,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -34,11 +35,11 @@ record ChangeLines(String subject) {
             return List.of(
                     line(word(end.cause()), end.name(), who(end.holder()), "after " + LockWords.age(end.held())));
         }
+        Map<String, List<Holder>> locks = ((LockChange.Snapshot) change).holders();
+        int count = locks.values().stream().mapToInt(List::size).sum();
         List<String> lines = new ArrayList<>();
-        ((LockChange.Snapshot) change)
-                .holders()
-                .forEach((name, holders) -> holders.forEach(holder -> lines.add(holder("held", name, holder))));
-        lines.add(0, line("snapshot", subject, lines.isEmpty() ? "free" : LockWords.counted(lines.size(), "holder")));
+        lines.add(line("snapshot", subject, count == 0 ? "free" : LockWords.counted(count, "holder")));
+        locks.forEach((name, holders) -> holders.forEach(holder -> lines.add(holder("held", name, holder))));
         return lines;
     }
 
