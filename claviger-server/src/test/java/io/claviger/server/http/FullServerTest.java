@@ -116,10 +116,12 @@ class FullServerTest {
     @EnumSource(names = {"DISK", "MEMORY", "RECORDS"})
     void theProbeOfTheHelmChartKeepsAFullServerInService(Shortage resource) throws IOException {
         Path chart = Path.of(System.getProperty("claviger.root", ".."), "deploy/helm/templates/claviger.yaml");
-        Matcher probe = Pattern.compile("(?s)readinessProbe:.*?path: (\\S+)").matcher(Files.readString(chart));
+        Matcher probe = Pattern.compile("(?s)readinessProbe:.*?path: \\{\\{ ternary \"(\\S+)\" \"(\\S+)\"")
+                .matcher(Files.readString(chart));
         assertThat(probe.find()).isTrue();
         server.fill(resource);
-        HttpResponse<String> answer = get(probe.group(1));
+        assertThat(get(probe.group(1)).statusCode()).as("the probe of a node").isEqualTo(200);
+        HttpResponse<String> answer = get(probe.group(2));
         assertThat(answer.statusCode()).isEqualTo(200);
         assertThat(answer.body()).contains(resource.message());
     }
