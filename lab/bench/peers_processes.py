@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 ROOT = Path(__file__).resolve().parents[2]
 START_SECONDS = 120
@@ -51,6 +51,34 @@ def resident_mb(pids: Sequence[int]) -> float:
             for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
                 total += kilobytes(f"/proc/{child}/smaps_rollup", "Private_Dirty:")
     return round(total / 1024, 1)
+
+
+class ThreadUse(NamedTuple):
+    compiles: bool
+    cpu_nanos: int
+    switches: int
+
+
+def thread_uses(pids: Sequence[int]) -> dict[Path, ThreadUse]:
+    """What the scheduler has counted for each thread of some processes."""
+    uses = {}
+    for pid in pids:
+        for thread in Path(f"/proc/{pid}/task").glob("*"):
+            with suppress(OSError):  # The thread may have ended.
+                cpu_nanos, _, switches = map(int, (thread / "schedstat").read_text().split())
+                uses[thread] = ThreadUse("CompilerThre" in (thread / "comm").read_text(), cpu_nanos, switches)
+    return uses
+
+
+def profile(before: Mapping[Path, ThreadUse], after: Mapping[Path, ThreadUse], cycles: float) -> dict[str, float]:
+    """The share of Java's compilers in the CPU time, and how often a thread got a core for each cycle."""
+    total = compiler = switches = 0
+    for thread, use in after.items():
+        former = before.get(thread, ThreadUse(False, 0, 0))
+        total += use.cpu_nanos - former.cpu_nanos
+        compiler += use.cpu_nanos - former.cpu_nanos if use.compiles else 0
+        switches += use.switches - former.switches
+    return {"compiler_share": compiler / total, "switches_per_cycle": switches / cycles} if total and cycles else {}
 
 
 class Processes:

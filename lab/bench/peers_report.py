@@ -16,6 +16,8 @@ COLUMNS = {
     "p99 us": "acquire_p99_us",
     "client CPU us": "client_cpu_us_per_cycle",
     "server CPU us": "server_cpu_us_per_cycle",
+    "compiler": "compiler_share",
+    "switches": "switches_per_cycle",
     "client MB": "client_mb",
     "server MB": "server_mb",
     "other CPU": "foreign_cpu",
@@ -56,7 +58,10 @@ def details(results: Results) -> str:
         for name, turns in services.items():
             rates = [spread([turn["cycles_per_s"] for turn in turns]), middle(turns, "handoffs_per_s")]
             lines.append([str(row), name, *rates, *(middle(turns, key) for key in COLUMNS.values())])
-    return f"\n{table(lines)}\nMedians. CPU time is for a cycle; other CPU is the share of the machine that other programs used.\n"
+    return (
+        f"\n{table(lines)}\nMedians. CPU time and the servers' context switches are for a cycle. Compiler is its share of the\n"
+        "servers' CPU time, and other CPU the share of the machine that other programs used.\n"
+    )
 
 
 def summary(results: Results, idle: dict[str, float]) -> str:

@@ -4,6 +4,7 @@ import math
 import unittest
 
 import peers_report as report
+from peers_processes import ThreadUse, profile
 from peers_settings import Row, Settings, WrongSetting
 
 
@@ -54,3 +55,9 @@ class ReportTest(unittest.TestCase):
 
     def test_a_stall_of_either_side_stays_in_the_ratios(self):
         self.assertEqual(report.ratios(turns("k", 0, 5, 0), turns("k", 5, 0, 0), "k"), [0, math.inf])
+
+    def test_a_profile_counts_the_turn_alone_and_threads_that_began_in_it(self):
+        before = {"loop": ThreadUse(False, 900, 70), "ended": ThreadUse(False, 500, 9)}
+        after = {"loop": ThreadUse(False, 930, 78), "compiler": ThreadUse(True, 10, 2)}
+        self.assertEqual(profile(before, after, 2), {"compiler_share": 0.25, "switches_per_cycle": 5})
+        self.assertEqual(profile(before, after, 0), {})
