@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +47,10 @@ final class JournalContent implements ReplicatedLog.State {
 
     private final long recentLimit;
     private final List<Stored> entries = new ArrayList<>();
+
+    /** The entries that name the members. Each survey asks for them, and a search would keep the writer waiting. */
+    private final List<LogEntry> memberEntries = new ArrayList<>();
+
     private final NavigableMap<Long, byte[]> recent = new TreeMap<>();
     private long recentBytes;
     private long first = 1;
@@ -147,6 +150,9 @@ final class JournalContent implements ReplicatedLog.State {
         }
         boolean hasData = entry.getType() == EntryType.ENTRY_TYPE_DATA;
         entries.add(new Stored(entry.getId().getTerm(), record, hasData ? null : entry));
+        if (!hasData) {
+            memberEntries.add(entry);
+        }
         recent.put(record, form);
         recentBytes += form.length + RECORD_BYTES;
         while (recentBytes > recentLimit) {
@@ -155,6 +161,8 @@ final class JournalContent implements ReplicatedLog.State {
     }
 
     private void retain(long from, long to) {
+        memberEntries.removeIf(
+                entry -> entry.getId().getIndex() < from || entry.getId().getIndex() > to);
         if (to < from) {
             entries.clear();
             first = from;
@@ -199,7 +207,7 @@ final class JournalContent implements ReplicatedLog.State {
 
     /** Returns the entries that name the members, the oldest first. */
     synchronized List<LogEntry> memberEntries() {
-        return entries.stream().map(Stored::members).filter(Objects::nonNull).toList();
+        return List.copyOf(memberEntries);
     }
 
     /** Returns the newest snapshot that needs no entry: all of them come after its record. */

@@ -191,6 +191,11 @@ class JournalStorageTest {
                 restart(List.of(model));
             }
             assertThat(stored()).isEqualTo(model);
+            assertThat(storage.content().memberEntries())
+                    .map(JournalStorageTest::describe)
+                    .isEqualTo(model.entries.stream()
+                            .filter(entry -> entry.contains("members"))
+                            .toList());
         }
 
         private JournalVotes votes() {
