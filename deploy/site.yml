@@ -60,6 +60,7 @@ nav:
           - Native protocol: protocol.md
       - Server:
           - Packages: reference/packages.md
+          - Helm chart: reference/chart.md
           - Limits: reference/limits.md
           - Data directory: reference/storage.md
           - Cluster: reference/cluster-details.md

@@ -1,54 +1,36 @@
-"""Tests the Helm chart, the certificate recipe of its manual, and the dashboard. Needs helm and openssl, but no Kubernetes."""
+"""Tests the Helm chart, the certificate recipe of its manual, and the dashboard. Needs helm, openssl and PyYAML, but no Kubernetes."""
 
 import base64
-import http.server
 import json
 import os
 import re
+import shutil
 import subprocess
 import tempfile
-import threading
 import unittest
 from pathlib import Path
 
+import yaml
+
 ROOT = Path(__file__).resolve().parent.parent
+CHART = ROOT / "deploy/helm"
+SERVERS, HOOK = "StatefulSet/claviger", "Job/claviger-upgrade-check"
+ALL_VALUES = yaml.safe_load((ROOT / "deploy/test-values.yaml").read_bytes())
 
 
-class Api(http.server.BaseHTTPRequestHandler):
-    """The part of Kubernetes' API that the chart's lookup needs."""
-
-    def do_GET(self):
-        group = {"groupVersion": "apps/v1", "version": "v1"}
-        kinds = {"v1": ["Service"], "apps/v1": ["StatefulSet"], "policy/v1": ["PodDisruptionBudget"], "batch/v1": ["Job"]}
-        answers = {
-            "/version": {"major": "1", "minor": "30", "gitVersion": "v1.30.0"},
-            "/api": {"versions": ["v1"]},
-            "/apis": {"groups": [{"name": name[:-3], "versions": [group | {"groupVersion": name}]} for name in kinds if "/" in name]},
-            "/apis/apps/v1/namespaces/default/statefulsets/claviger": {
-                "apiVersion": "apps/v1",
-                "kind": "StatefulSet",
-                "metadata": {
-                    "name": "claviger",
-                    "labels": {"app.kubernetes.io/managed-by": "Helm"},
-                    "annotations": {"meta.helm.sh/release-name": "claviger", "meta.helm.sh/release-namespace": "default"},
-                },
-                "spec": {"replicas": self.server.replicas},
-            },
-        }
-        for version, names in kinds.items():
-            resources = [{"name": kind.lower() + "s", "kind": kind, "namespaced": True, "verbs": ["get"]} for kind in names]
-            answers[("/apis/" if "/" in version else "/api/") + version] = {"groupVersion": version, "resources": resources}
-        answer = answers.get(self.path.split("?")[0])
-        self.send_response(200 if answer else 404)
-        self.send_header("Content-Type", "application/json")
-        self.end_headers()
-        self.wfile.write(json.dumps(answer or {"kind": "Status", "apiVersion": "v1", "reason": "NotFound", "code": 404}).encode())
-
-    def log_message(self, *arguments):
-        pass
+def secret_recipe():
+    return re.search(r"^openssl req.*?^openssl rand.*?$", (ROOT / "docs/install.md").read_text(), re.DOTALL | re.MULTILINE).group()
 
 
-class ChartTest(unittest.TestCase):
+def pod_of(owner):
+    """Returns the specification of the pod, and its container."""
+    pod = owner["spec"]["template"]["spec"]
+    return pod, pod["containers"][0]
+
+
+class HelmCase(unittest.TestCase):
+    chart = CHART
+
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
@@ -59,31 +41,120 @@ class ChartTest(unittest.TestCase):
         return subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, timeout=120, check=False)
 
     def render(self, values, *options):
-        chart = str(ROOT / "deploy/helm")
-        return self.run_here("helm", "template", "claviger", chart, "--set", values, *options, KUBECONFIG=str(self.folder / "kube"))
+        return self.run_here("helm", "template", "claviger", self.chart, "--set", values, *options, KUBECONFIG=str(self.folder / "kube"))
 
-    def upgrade(self, running, values):
-        with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Api) as api:
-            api.replicas = running
-            threading.Thread(target=api.serve_forever, daemon=True).start()
-            config = {
-                "current-context": "mock",
-                "contexts": [{"name": "mock", "context": {"cluster": "mock", "namespace": "default"}}],
-                "clusters": [{"name": "mock", "cluster": {"server": f"http://127.0.0.1:{api.server_port}"}}],
-            }
-            (self.folder / "kube").write_text(json.dumps(config))
-            server = f"--kube-apiserver=http://127.0.0.1:{api.server_port}"
-            result = self.render(values, "--dry-run=server", "--disable-openapi-validation", server)
-            api.shutdown()
-            return result
+    def render_file(self, values):
+        (self.folder / "given.json").write_text(json.dumps(values))
+        return self.render("", "--values=given.json")
 
-    def test_another_number_of_nodes_is_refused_unless_it_is_announced(self):
-        for running, values in [(3, "nodes=3"), (1, "nodes=1"), (3, "nodes=5,resizeFrom=3")]:
-            result = self.upgrade(running, values)
-            self.assertEqual(result.returncode, 0, result.stderr)
-        for running, values in [(5, "nodes=3"), (7, "nodes=3,resizeFrom=5"), (1, "nodes=3,resizeFrom=1"), (3, "nodes=1,resizeFrom=3")]:
-            self.assertIn(f"but the release has {running}", self.upgrade(running, values).stderr)
+    def objects(self, values):
+        """Returns the objects of a release by KIND/NAME. A warning fails."""
+        result = self.render_file(values)
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+        return {f"{each['kind']}/{each['metadata']['name']}": each for each in yaml.safe_load_all(result.stdout) if each}
 
+
+class ValuesTest(HelmCase):
+    def test_the_schema_the_defaults_and_the_reference_have_the_same_values(self):
+        known = set(json.loads((CHART / "values.schema.json").read_text())["properties"])
+        self.assertEqual(known - {"global", "enabled"}, set(yaml.safe_load((CHART / "values.yaml").read_text())))
+        self.assertEqual(known - set(re.findall(r"`(\w+)", (ROOT / "docs/reference/chart.md").read_text())), set())
+
+    def test_each_value_has_an_effect(self):
+        def without(values, name):
+            return {key: value for key, value in values.items() if key != name}
+
+        fewer = {name: without(ALL_VALUES, name) for name in ALL_VALUES}
+        for group in ["service", "serviceAccount", "serviceMonitor", "image"]:
+            fewer |= {f"{group}.{name}": ALL_VALUES | {group: without(ALL_VALUES[group], name)} for name in ALL_VALUES[group]}
+        whole = self.render_file(ALL_VALUES).stdout
+        self.assertEqual([name for name, values in fewer.items() if self.render_file(values).stdout == whole], [])
+
+    def test_the_hook_can_run_where_the_servers_run_and_gets_no_clients(self):
+        release = self.objects(ALL_VALUES)
+        for owner in [SERVERS, HOOK]:
+            pod, container = pod_of(release[owner])
+            for name in ["imagePullSecrets", "nodeSelector", "tolerations", "priorityClassName"]:
+                self.assertEqual(pod[name], ALL_VALUES[name])
+            self.assertIn(f"ServiceAccount/{pod['serviceAccountName']}", release)
+            self.assertNotIn("fsGroup", pod["securityContext"])
+            self.assertIs(container["securityContext"]["readOnlyRootFilesystem"], False)
+            self.assertEqual((container["image"], container["imagePullPolicy"]), ("registry.example.org:5000/locks:1.10", "Always"))
+        self.assertEqual(list(pod_of(release[HOOK])[0]["affinity"]), ["nodeAffinity"])
+        self.assertNotIn("app", release[HOOK]["spec"]["template"]["metadata"]["labels"])
+
+    def test_each_object_has_the_common_texts_unchanged(self):
+        for each in self.objects(ALL_VALUES).values():
+            self.assertEqual(each["metadata"]["labels"]["team"], "007")
+            self.assertEqual(each["metadata"]["annotations"]["note"], ALL_VALUES["commonAnnotations"]["note"])
+
+    def container(self, **values):
+        return pod_of(self.objects(values)[SERVERS])[1]
+
+    def test_the_image_is_a_name_or_its_parts(self):
+        version, digest = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"], "sha256:" + 64 * "a"
+        for image, expected in [
+            (None, f"registry.example.org/claviger:{version}"),
+            ("locks:1", "locks:1"),
+            ({"repository": "locks", "tag": ""}, f"locks:{version}"),
+            ({"repository": "locks", "digest": digest}, f"locks@{digest}"),
+            ({"repository": "locks", "tag": "1", "digest": digest}, f"locks:1@{digest}"),
+        ]:
+            self.assertEqual(self.container(image=image)["image"], expected)
+
+    def test_no_default_puts_a_request_above_its_limit(self):
+        for values, expected in [
+            ({"memory": "1Gi"}, ["1Gi", "1Gi"]),
+            ({"resources": {"limits": {"memory": "3Gi"}}}, ["640Mi", "3Gi"]),
+            ({"resources": {"limits": {"memory": "650M"}}}, ["650M", "650M"]),
+            ({"resources": {"requests": {"memory": "1Gi"}}}, ["1Gi", "1Gi"]),
+        ]:
+            resources = self.container(**values)["resources"]
+            self.assertEqual([resources["requests"]["memory"], resources["limits"]["memory"]], expected)
+
+    def test_options_for_java_keep_the_size_of_the_heap(self):
+        variables = self.container(nodes=1, extraEnv=ALL_VALUES["extraEnv"])["env"]
+        self.assertEqual(variables, [{"name": "CLAVIGER_JAVA_OPTS", "value": "-XX:MaxRAMPercentage=40 -Da=b"}])
+
+    def test_a_value_that_would_be_ignored_or_misread_is_refused(self):
+        for values, message in [
+            ({"replicaCount": 5}, "replicaCount"),
+            ({"image": {"tags": "1"}}, "tags"),
+            ({"image": {"tag": 1.10}}, "in quotes"),
+            ({"image": {"repository": "locks:1"}}, "repository"),
+            ({"resources": {"limit": {}}}, "limit"),
+            ({"resources": {"limits": {"cpu": "900m"}, "requests": {"cpu": 1}}}, "exceeds its limit"),
+            ({"securityContext": {"fsGroup": 1}}, "fsGroup"),
+            ({"storage": "4GB"}, "storage"),
+            ({"stopWaitSeconds": "1h"}, "stopWaitSeconds"),
+            ({"nodes": 2}, "3, 5 or 7"),
+            ({"podLabels": {"app": "locks"}}, "selects the servers"),
+            ({"extraEnv": [{"name": "NUMBER", "value": "1"}]}, "NUMBER"),
+            ({"serviceMonitor": {"enabled": "false"}}, "enabled"),
+            ({"serviceMonitor": {"enabled": True}, "nodes": 1, "access": "shared: {}"}, "needs the role read"),
+        ]:
+            result = self.render_file(values)
+            self.assertEqual(result.returncode, 1, values)
+            self.assertIn(message, result.stderr)
+
+    def test_the_defaults_of_the_first_release_give_the_same_objects(self):
+        expected = self.objects({"image": "locks:1"})
+        self.chart = shutil.copytree(CHART, self.folder / "chart")
+        (self.chart / "values.yaml").write_bytes(subprocess.check_output(["git", "show", "d9fb36b6:deploy/helm/values.yaml"], cwd=ROOT))
+        self.assertEqual(self.objects({"image": "locks:1"}), expected)
+
+    def test_it_works_as_a_subchart(self):
+        self.chart = self.folder / "shop"
+        shutil.copytree(CHART, self.chart / "charts/claviger")
+        dependency = {"name": "claviger", "version": "*", "condition": "claviger.enabled"}
+        (self.chart / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [dependency]}))
+        values = ALL_VALUES | {"enabled": True, "fullnameOverride": "locks"}
+        release = self.objects({"global": {"other": 1, "imagePullSecrets": ["login", "shop"]}, "claviger": values})
+        self.assertEqual([name for name in release if "/locks" not in name], [])
+        self.assertEqual(pod_of(release["StatefulSet/locks"])[0]["imagePullSecrets"], [{"name": "login"}, {"name": "shop"}])
+
+
+class ChartTest(HelmCase):
     def check(self, place, answers, *arguments):
         """Runs the chart's script with a claviger that reports these states, one list for each call. Returns the result and the calls."""
         manifest = self.render("nodes=3").stdout
@@ -158,8 +229,7 @@ class ChartTest(unittest.TestCase):
             self.assertIn("shared needs the role read", self.render_access(content).stderr)
 
     def test_the_certificate_of_the_manual_passes_strict_verifiers(self):
-        recipe = re.search(r"^openssl req.*?^openssl rand.*?$", (ROOT / "docs/install.md").read_text(), re.DOTALL | re.MULTILINE).group()
-        self.assertEqual(self.run_here("sh", "-ec", recipe, NAMESPACE="locks").returncode, 0)
+        self.assertEqual(self.run_here("sh", "-ec", secret_recipe(), NAMESPACE="locks").returncode, 0)
         for purpose in ["sslserver", "sslclient"]:
             for host in ["claviger", "claviger-0", "claviger-6", "claviger.locks.svc", "claviger.locks.svc.cluster.local"]:
                 options = ["-x509_strict", "-purpose", purpose, "-verify_hostname", host, "-CAfile", "ca.crt"]

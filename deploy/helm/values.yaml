@@ -1,3 +1,5 @@
+# docs/reference/chart.md explains these values. An unknown value is refused.
+
 # 3, 5 or 7 servers form a cluster. It works while the majority of them runs. 1 is a server without a cluster.
 nodes: 3
 
@@ -7,8 +9,14 @@ resizeFrom: 0
 # How long a pod that is told to stop goes on while the majority needs it.
 stopWaitSeconds: 3600
 
+# The whole name, such as registry.example.org/claviger:0.2.0, or its parts. The default tag is the chart's appVersion.
 # No image is published yet: docs/install.md says how to build it.
-image: registry.example.org/claviger:0.2.0
+image:
+#  repository: registry.example.org/claviger
+#  tag: ""
+#  digest: ""
+#  pullPolicy: IfNotPresent
+imagePullSecrets: []
 
 # The name of the secret with the certificates and the password, which docs/install.md creates.
 secret: claviger
@@ -21,9 +29,61 @@ access:
 storage: 2Gi
 storageClass: ""
 
-# Java uses 40 % of the memory for locks, sessions and records.
+# Java uses 40 % of the memory limit for locks, sessions and records.
 memory: 640Mi
 cpu: 250m
+# Requests and limits in the form of Kubernetes. They take precedence over memory and cpu.
+resources: {}
+hookResources: {}
 
 # More options of the server, such as --grpc-port=off.
 options: []
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+
+nodeSelector: {}
+affinity: {}
+tolerations: []
+# Without any, the servers prefer different hosts. A constraint without a labelSelector selects the servers.
+topologySpreadConstraints: []
+priorityClassName: ""
+
+# The name of the service and the pods, if not that of the release.
+fullnameOverride: ""
+commonLabels: {}
+commonAnnotations: {}
+podLabels: {}
+podAnnotations: {}
+hookPodLabels: {}
+hookPodAnnotations: {}
+
+# Each field replaces that of the chart, whose pods run as user 999 and meet the Pod Security level "restricted".
+podSecurityContext: {}
+securityContext: {}
+# Leaves the ids of the user and the groups to OpenShift.
+openShift: false
+
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
+  automount: false
+
+# The service for clients.
+service:
+  type: ClusterIP
+  annotations: {}
+
+# For the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: ""
+  scrapeTimeout: ""
+  # The name and the key of another password than that of the secret above.
+  passwordSecret: {}
+  tlsConfig: {}
+  relabelings: []
+  metricRelabelings: []

@@ -1,66 +1,15 @@
-{{- $name := .Release.Name }}
+{{- include "claviger.refuseChanges" . }}
+{{- $name := include "claviger.name" . }}
 {{- $cluster := gt (int .Values.nodes) 1 }}
-{{- if has (int .Values.nodes) (list 1 3 5 7) | not }}
-{{- fail (printf "nodes is %v. A cluster has 3, 5 or 7 nodes, and a single server is 1" .Values.nodes) }}
-{{- end }}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- $running := int .spec.replicas }}
-{{- $nodes := int $.Values.nodes }}
-{{- if and (gt $running 0) (ne $running $nodes) }}
-{{- if or (eq $running 1) (eq $nodes 1) }}
-{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running) }}
-{{- else if ne (int $.Values.resizeFrom) $running }}
-{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running $running) }}
-{{- end }}
-{{- end }}
-{{- end }}
 {{- $members := list }}
 {{- range $i := until (ternary (int .Values.nodes) 0 $cluster) }}
 {{- $members = append $members (printf "n%d=%s-%d" $i $name $i) }}
-{{- end }}
-# For clients. Each server passes them on to the one that leads.
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}
-spec:
-  selector:
-    app: {{ $name }}
-  ports:
-    - name: text
-      port: 7654
-    - name: grpc
-      port: 3144
-    - name: https
-      port: 3145
----
-{{- range $i, $member := $members }}
-# The address of one server for the others. It stays the same when the pod gets another one: a new leader would not reach
-# a server whose old address it remembers. In the pod itself, this name is that of the host.
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $name }}-{{ $i }}
-spec:
-  # The servers need each other before they are ready.
-  publishNotReadyAddresses: true
-  selector:
-    statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $i }}
-  ports:
-    - name: nodes
-      port: 7660
-    - name: text
-      port: 7654
-    - name: grpc
-      port: 3144
-    - name: https
-      port: 3145
----
 {{- end }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
+  {{- include "claviger.metadata" (dict "root" $) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
@@ -71,6 +20,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "claviger.metadata" (dict "root" $ "own" (dict "claviger.io/chart" .Chart.Name)) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.nodes }}
@@ -82,32 +32,28 @@ spec:
       app: {{ $name }}
   template:
     metadata:
-      labels:
-        app: {{ $name }}
+      {{- include "claviger.metadata" (dict "root" . "own" (dict "app" $name) "labels" .Values.podLabels "annotations" .Values.podAnnotations) | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
+      {{- include "claviger.pod" . | nindent 6 }}
+      {{- with include "claviger.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      # Kubernetes copies the name here and back. Unless Helm owns both, a rollback leaves the pods with a deleted account.
+      serviceAccount: {{ quote . }}
+      {{- end }}
       {{- if $cluster }}
-      terminationGracePeriodSeconds: {{ .Values.stopWaitSeconds }}
+      terminationGracePeriodSeconds: {{ kindIs "invalid" .Values.stopWaitSeconds | ternary 3600 .Values.stopWaitSeconds | int }}
+      {{- end }}
+      {{- with .Values.affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
       topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app: {{ $name }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 999
-        runAsGroup: 999
-        fsGroup: 999
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+        {{- $spread := dict "maxSkew" 1 "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" (dict "matchLabels" (dict "app" $name)) }}
+        {{- range .Values.topologySpreadConstraints | default (list dict) }}
+        - {{ include "claviger.override" (list $spread .) | indent 10 | trim }}
+        {{- end }}
       containers:
         - name: claviger
-          image: {{ .Values.image }}
+          {{- include "claviger.container" . | nindent 10 }}
           args:
             - claviger
             - serve
@@ -127,14 +73,20 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
           env:
-            - name: CLAVIGER_JAVA_OPTS
-              value: -XX:MaxRAMPercentage=40
             {{- if $cluster }}
             - name: NUMBER
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
             {{- end }}
+            {{- include "claviger.serverEnv" . | nindent 12 }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
+          ports:
+            - {name: text, containerPort: 7654}
+            - {name: grpc, containerPort: 3144}
+            - {name: https, containerPort: 3145}
           {{- if $cluster }}
           # An update does not ask the disruption budget. So a node goes on while the majority needs it.
           lifecycle:
@@ -156,17 +108,7 @@ spec:
               port: 3145
             periodSeconds: 5
             timeoutSeconds: 4
-          resources:
-            requests:
-              cpu: {{ .Values.cpu }}
-              memory: {{ .Values.memory }}
-            limits:
-              memory: {{ .Values.memory }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
+          resources: {{- include "claviger.resources" (dict "cpu" .Values.cpu "memory" .Values.memory "given" .Values.resources) | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/claviger
@@ -179,6 +121,9 @@ spec:
             {{- end }}
             - name: tmp
               mountPath: /tmp
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         {{- if .Values.access }}
         - name: access
@@ -188,18 +133,22 @@ spec:
         {{- end }}
         - name: secret
           secret:
-            secretName: {{ .Values.secret }}
+            secretName: {{ quote .Values.secret }}
             defaultMode: 0440
         - name: tmp
           emptyDir: {}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  # Kubernetes cannot change this part, so it gets no labels or annotations.
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storageClass }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.storage }}
+            storage: {{ toJson .Values.storage }}
