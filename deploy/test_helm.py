@@ -163,10 +163,10 @@ class ChartTest(HelmCase):
             rows = "".join(f"n{i}    claviger-{i}:7660  {state}\n" for i, state in enumerate(states))
             (self.folder / f"answer{call}").write_text("NODE  ADDRESS          STATE\n" + rows)
         (self.folder / "calls").write_text("")
-        for name, text in {"claviger": 'echo "$CLAVIGER_URL" >>calls; cat "answer$(wc -l <calls)"', "sleep": ":"}.items():
+        for name, text in {"claviger": 'echo "$CLAVIGER_URL$CLAVIGER_JAVA_OPTS" >>calls; cat "answer$(wc -l <calls)"', "sleep": ":"}.items():
             (self.folder / name).write_text("#!/bin/sh\n" + text)
             (self.folder / name).chmod(0o755)
-        result = self.run_here("bash", "-c", script, *arguments, PATH=f"{self.folder}:{os.environ['PATH']}", NUMBER="2")
+        result = self.run_here("bash", "-c", script, *arguments, PATH=f"{self.folder}:{os.environ['PATH']}", NUMBER="2", CLAVIGER_JAVA_OPTS="-Dport=1")
         for answer in self.folder.glob("answer*"):
             answer.unlink()
         return result, (self.folder / "calls").read_text().split()
