@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * {@link java.util.HashMap} needs a node of 32 bytes besides its slots. It shrinks when elements are removed (L8).
  *
  * <p>A large table is slow where it jumps through the heap. So the elements stand in one array without gaps, a new one at
- * its end: a resize and the garbage collector read them in about the order of their addresses. The chains of the buckets
+ * its end: the garbage collector reads them in about the order of their addresses. The chains of the buckets
  * are numbers, with some bits of each hash, so a search rarely looks at a wrong element.
  *
  * @param <E> the type of the elements. A subclass knows their keys and finds the elements
@@ -24,10 +24,16 @@ abstract class DenseTable<E> {
 
     private @Nullable Object[] elements = new Object[INITIAL_LENGTH];
 
-    /** For each element: the next position of its chain in the low bits, and the high bits of its hash. */
+    /**
+     * For each element: the next position of its chain in the low bits, and above it the bits of its hash that the number
+     * of its bucket lacks. They are shifted by one, because a position is one bit longer. The sign of a hash is unused.
+     */
     private int[] links = new int[INITIAL_LENGTH];
 
-    /** The first position of each chain. */
+    /**
+     * For each chain: its first position in the low bits, and the {@linkplain #mark marks} of its elements. So the search
+     * for a new key rarely reads a chain. The mark of a removed element may stay until its chain is empty.
+     */
     private int[] buckets = new int[INITIAL_LENGTH / ELEMENTS_PER_BUCKET];
 
     private int size;
@@ -41,7 +47,8 @@ abstract class DenseTable<E> {
 
     /** Returns the position of the first element that may have this hash, or {@link #END}. */
     final int firstMatch(int hash) {
-        return matchFrom(buckets[bucket(hash)], hash);
+        int head = buckets[bucket(hash)];
+        return (mark(hash) & ~head) == 0 ? matchFrom(head & positionBits(), hash) : END;
     }
 
     /** Returns the position of the next element that may have this hash, or {@link #END}. */
@@ -60,7 +67,7 @@ abstract class DenseTable<E> {
             resize(elements.length * 2);
         }
         elements[++size] = element;
-        link(size);
+        link(size, hashOf(element));
     }
 
     /** Removes an element. The last one takes its position. Returns false if the element is not in the table. */
@@ -92,11 +99,12 @@ abstract class DenseTable<E> {
         for (int position = 1; position <= size; position++) {
             if (!matches.test(at(position))) {
                 elements[++kept] = elements[position];
+                links[kept] = hashOf(at(kept));
             }
         }
         Arrays.fill(elements, kept + 1, size + 1, null);
         size = kept;
-        resize(Math.max(INITIAL_LENGTH, 2 * Integer.highestOneBit(size)));
+        rebuild(Math.max(INITIAL_LENGTH, 2 * Integer.highestOneBit(size)));
     }
 
     /**
@@ -111,37 +119,52 @@ abstract class DenseTable<E> {
 
     private int matchFrom(int start, int hash) {
         int position = start;
-        while (position != END && ((links[position] ^ hash) & ~positionBits()) != 0) {
+        while (position != END && ((links[position] ^ (hash << 1)) & ~positionBits()) != 0) {
             position = next(position);
         }
         return position;
     }
 
-    private void link(int position) {
-        int hash = hashOf(at(position));
-        links[position] = (hash & ~positionBits()) | buckets[bucket(hash)];
-        buckets[bucket(hash)] = position;
+    private void link(int position, int hash) {
+        int head = buckets[bucket(hash)];
+        links[position] = withPosition(hash << 1, head & positionBits());
+        buckets[bucket(hash)] = withPosition(head | mark(hash), position);
     }
 
     /** Makes the chain of a hash go to another position in place of one that it contains. */
     private void redirect(int hash, int old, int fresh) {
-        int before = buckets[bucket(hash)];
+        int head = buckets[bucket(hash)];
+        int before = head & positionBits();
         if (before == old) {
-            buckets[bucket(hash)] = fresh;
+            buckets[bucket(hash)] = fresh == END ? END : withPosition(head, fresh);
             return;
         }
         while (next(before) != old) {
             before = next(before);
         }
-        links[before] = (links[before] & ~positionBits()) | fresh;
+        links[before] = withPosition(links[before], fresh);
     }
 
+    /** Takes the hashes from the chains, which is faster than reading each key. */
     private void resize(int length) {
+        for (int bucket = 0; bucket < buckets.length; bucket++) {
+            int position = buckets[bucket] & positionBits();
+            while (position != END) {
+                int next = next(position);
+                links[position] = ((links[position] & ~positionBits()) >>> 1) | bucket;
+                position = next;
+            }
+        }
+        rebuild(length);
+    }
+
+    /** Makes new chains. The caller has replaced the link of each element by its hash. */
+    private void rebuild(int length) {
         elements = Arrays.copyOf(elements, length);
-        links = new int[length];
+        links = Arrays.copyOf(links, length);
         buckets = new int[length / ELEMENTS_PER_BUCKET];
         for (int position = 1; position <= size; position++) {
-            link(position);
+            link(position, links[position]);
         }
     }
 
@@ -151,6 +174,15 @@ abstract class DenseTable<E> {
 
     private int bucket(int hash) {
         return hash & (buckets.length - 1);
+    }
+
+    /** Returns one of the eight highest bits, or none if the positions of a huge table need that bit. */
+    private int mark(int hash) {
+        return (Integer.MIN_VALUE >>> ((hash >>> 28) & 7)) & ~positionBits();
+    }
+
+    private int withPosition(int highBits, int position) {
+        return (highBits & ~positionBits()) | position;
     }
 
     private int positionBits() {

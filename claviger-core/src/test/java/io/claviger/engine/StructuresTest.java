@@ -3,6 +3,7 @@ package io.claviger.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -55,6 +56,26 @@ class StructuresTest {
             }
         }
         assertThat(table.size()).isEqualTo(elements.size());
+    }
+
+    @Test
+    void aLargeTableFindsEachElement_whileItGrowsAndShrinks() {
+        Random random = new Random(4);
+        Tables.ByName table = new Tables.ByName(new KeyedHash(4));
+        List<LockState> locks = new ArrayList<>();
+        for (int size : new int[] {70_000, 20_000, 40_000, 100, 5_000, 0}) {
+            while (locks.size() < size) {
+                LockState lock = LockState.of("name" + random.nextLong(), 1);
+                table.add(lock);
+                locks.add(lock);
+            }
+            Collections.shuffle(locks, random);
+            List<LockState> removed = locks.subList(size, locks.size());
+            removed.forEach(table::remove);
+            assertThat(removed).allMatch(lock -> table.find(lock.name) == null);
+            removed.clear();
+            assertThat(locks).hasSize(table.size()).allMatch(lock -> table.find(lock.name) == lock);
+        }
     }
 
     @Test
