@@ -2,6 +2,7 @@ package io.claviger.engine;
 
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,15 @@ final class Invariants {
     }
 
     void check() {
-        state.locks.forEach(lock -> bytes += MachineState.lockBytes(lock.name));
+        state.locks.forEach(this::checkLookups);
+        checkContent();
+    }
+
+    /**
+     * Checks everything but that each name and key leads to its own lock or claim, which takes most of the time. This is
+     * enough for new tables, if each name and key was searched before it was added.
+     */
+    void checkContent() {
         state.sessions.forEach(session -> {
             bytes += session.bytes();
             replyBytes += MemoryAdmission.replyBytes(session);
@@ -44,9 +53,17 @@ final class Invariants {
         require(inSessions[0] == seen, "claims in sessions and claims in locks differ", inSessions[0]);
     }
 
+    private void checkLookups(LockState lock) {
+        require(state.locks.find(lock.name) == lock, "a lock cannot be found by its name", lock.name);
+        Consumer<Claim> lookup = claim ->
+                require(state.claims.find(claim.key()) == claim, "a claim cannot be found by its key", lock.name);
+        Rings.forEach(lock.holders, claim -> claim.lockNext, lookup);
+        Rings.forEach(lock.queue == null ? null : lock.queue.head, claim -> claim.lockNext, lookup);
+    }
+
     private void checkLock(LockState lock) {
         require(!lock.isIdle(), "an idle name is remembered (L8)", lock.name);
-        require(state.locks.find(lock.name) == lock, "a lock cannot be found by its name", lock.name);
+        bytes += MachineState.lockBytes(lock.name);
         long[] used = {0};
         long[] last = {0};
         Rings.forEach(lock.holders, claim -> claim.lockNext, claim -> {
@@ -79,7 +96,6 @@ final class Invariants {
         bytes += state.bytesOf(claim);
         bytesOfAddresses.merge(claim.session.share.address, state.bytesWithName(claim), Long::sum);
         require(claim.lock == lock, "a claim in the wrong lock", lock.name);
-        require(state.claims.find(claim.key()) == claim, "a claim cannot be found by its key", lock.name);
         waiting += claim.waits() ? 1 : 0;
         withActor += claim.hasActor() ? 1 : 0;
         require(claim.hasActor() != state.actors.of(claim).isEmpty(), "a claim of an unknown actor", lock.name);

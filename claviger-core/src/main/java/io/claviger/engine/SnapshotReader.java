@@ -51,7 +51,7 @@ final class SnapshotReader {
         state.shownNanos = nowNanos;
         new SnapshotReader(in, state, progress).read();
         try {
-            new Invariants(state).check();
+            new Invariants(state).checkContent();
         } catch (IllegalStateException broken) {
             throw new CorruptDataException("snapshot of a state that cannot be: " + broken.getMessage());
         }

@@ -47,6 +47,8 @@ class InvariantsTest {
         assertFound("a claim cannot be found by its key", broken -> {
             broken.claims.remove(holder(broken));
         });
+        assertFound("a claim cannot be found by its key", broken -> broken.claims.remove(waiter(broken)));
+        assertFound("a lock cannot be found by its name", broken -> broken.addLock("a", 1));
         assertFound("claims in locks and claims by key differ", broken -> {
             Claim stray = new Claim(lock(broken), session(broken), key(51), 1, 0);
             broken.claims.add(stray);
