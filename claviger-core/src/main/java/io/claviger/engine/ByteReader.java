@@ -160,8 +160,13 @@ public final class ByteReader {
 
     private void need(int length) {
         if (buffer.remaining() < length) {
-            throw new CorruptDataException("cut at position " + buffer.position() + ": " + length + " bytes expected, "
-                    + buffer.remaining() + " left");
+            throw cut(length);
         }
+    }
+
+    /** A method of its own, so that {@link #need} is short enough for Java's first compiler to inline it. */
+    private CorruptDataException cut(int length) {
+        return new CorruptDataException("cut at position " + buffer.position() + ": " + length + " bytes expected, "
+                + buffer.remaining() + " left");
     }
 }

@@ -132,10 +132,18 @@ final class BlockFormat {
     }
 
     private void applyPad(byte[] sectors) {
-        for (int sector = 0; sector < sectors.length; sector += SECTOR) {
-            for (int i = 0; i < SECTOR; i++) {
-                sectors[sector + i] ^= pad[i];
-            }
+        byte[] sector = new byte[SECTOR];
+        for (int at = 0; at < sectors.length; at += SECTOR) {
+            System.arraycopy(sectors, at, sector, 0, SECTOR);
+            xor(sector, pad);
+            System.arraycopy(sector, 0, sectors, at, SECTOR);
+        }
+    }
+
+    /** Java uses vector instructions only if both arrays have the same index. */
+    private static void xor(byte[] sector, byte[] pad) {
+        for (int i = 0; i < sector.length; i++) {
+            sector[i] ^= pad[i];
         }
     }
 
