@@ -74,18 +74,19 @@ public final class ScaleRun {
 
     private boolean measureLocks() throws IOException, InterruptedException {
         try (ScaleServer server = server("locks")) {
-            server.awaitGrant();
+            double emptySeconds = server.awaitGrant();
+            figures.put("empty_start_s", emptySeconds);
             try (Bystander other = new Bystander(server.url());
                     BulkSession bulk = new BulkSession(port)) {
                 warmUp(other);
                 long emptyBytes = LiveHeap.of(server.pid());
                 put("growth", other.during(() -> bulk.apply(size, this::acquire, Event.Granted.class)));
                 figures.put("heap_bytes_per_lock", (LiveHeap.of(server.pid()) - emptyBytes) / (double) size);
-                figures.put("restart_s", server.restart());
+                putStart("restart", server.restart(), emptySeconds);
                 bulk.reconnect(2);
                 warmUp(other);
                 put("snapshot", other.during(() -> writeUntilSnapshot(server, bulk)));
-                figures.put("restart_from_snapshot_s", server.restart());
+                putStart("restart_from_snapshot", server.restart(), emptySeconds);
                 bulk.reconnect(3);
                 warmUp(other);
                 put("ls", other.during(() -> server.list(size, "ls")));
@@ -153,6 +154,10 @@ public final class ScaleRun {
 
     private static Command write(int number) {
         return new Command.PutRecord(Origin.NONE, "key-" + number, Bytes.EMPTY, 0, -1, Optional.empty());
+    }
+
+    private void putStart(String name, double seconds, double emptySeconds) {
+        figures.put(name + "_s", seconds).put(name + "_ratio", seconds / emptySeconds);
     }
 
     private void put(String name, Bystander.Times times) {

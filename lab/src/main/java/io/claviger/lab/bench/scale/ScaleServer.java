@@ -20,6 +20,7 @@ final class ScaleServer implements AutoCloseable {
     private final Path folder;
     private final int port;
     private Process process;
+    private long launchNanos;
 
     ScaleServer(String program, Path folder, int port) throws IOException {
         this.program = program;
@@ -31,6 +32,7 @@ final class ScaleServer implements AutoCloseable {
     private Process launch() throws IOException {
         List<String> words = new ArrayList<>(List.of(program, "serve", "--data-dir", folder + "/data"));
         words.addAll(List.of("--text-port", "" + port, "--grpc-port", "0", "--http-port", "0", "--ipc-socket", "off"));
+        launchNanos = System.nanoTime();
         return new ProcessBuilder(words)
                 .redirectErrorStream(true)
                 .redirectOutput(Redirect.appendTo(folder.resolve("server.log").toFile()))
@@ -45,8 +47,8 @@ final class ScaleServer implements AutoCloseable {
         return process.pid();
     }
 
-    /** Returns when the server has granted a lock. */
-    void awaitGrant() throws IOException, InterruptedException {
+    /** Waits until the server grants a lock. Returns the seconds since its start. */
+    double awaitGrant() throws IOException, InterruptedException {
         while (process.isAlive()) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 socket.getOutputStream().write("lock,name:first\n".getBytes(StandardCharsets.UTF_8));
@@ -56,7 +58,7 @@ final class ScaleServer implements AutoCloseable {
                 if (answer == null || !answer.startsWith("ok")) {
                     throw new IOException("the first lock was not granted: " + answer);
                 }
-                return;
+                return (System.nanoTime() - launchNanos) / 1e9;
             } catch (ConnectException notYet) {
                 Thread.sleep(10);
             }
@@ -67,10 +69,8 @@ final class ScaleServer implements AutoCloseable {
     /** Kills the server and starts it again. Returns the seconds from that start to the first grant. */
     double restart() throws IOException, InterruptedException {
         close();
-        long begin = System.nanoTime();
         process = launch();
-        awaitGrant();
-        return (System.nanoTime() - begin) / 1e9;
+        return awaitGrant();
     }
 
     boolean hasSnapshot() throws IOException {
