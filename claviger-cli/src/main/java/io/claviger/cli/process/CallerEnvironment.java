@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The environment of the caller of the launcher. The launcher replaces a locale that supports only ASCII. For a tool
- * that runs a command, it also renames the variables that would change this JVM, but are meant for the command.
+ * The environment of the caller of the launcher. The launcher replaces a locale that supports only ASCII. It also
+ * renames the variables that would change this JVM, but are meant for a command under a lock or for a server.
  */
 public final class CallerEnvironment {
     /** The variable in which the launcher keeps an LC_ALL that it replaced. It is empty if LC_ALL was not set. */

@@ -13,9 +13,9 @@ import java.util.Map;
 /**
  * Sets the properties of this JVM for trust, proxies and host names.
  *
- * <p>{@code JAVA_TOOL_OPTIONS} and its relatives may be meant for a command under a lock, so the launcher hides them
- * from this JVM. But they also say how Java reaches the network on this host. Only that part is applied here. It may
- * contain passwords, so it cannot be on the command line.
+ * <p>{@code JAVA_TOOL_OPTIONS} and its relatives may be meant for a command under a lock or for a server. Then the
+ * launcher hides them from this JVM. But they also say how Java reaches the network on this host. Only that part is
+ * applied here. It may contain passwords, so it cannot be on the command line.
  */
 public final class NetworkSettings {
     private static final List<String> PREFIXES = List.of(
@@ -26,8 +26,11 @@ public final class NetworkSettings {
             "http.",
             "https.",
             "java.net.",
+            "java.security.auth.login.config",
+            "java.security.krb5.",
             "java.security.properties",
             "javax.net.ssl.",
+            "javax.security.auth.",
             "jdk.certpath.",
             "jdk.http.",
             "jdk.net.",
@@ -38,6 +41,7 @@ public final class NetworkSettings {
             "proxyPort",
             "socks",
             "sun.net.",
+            "sun.security.jgss.",
             "sun.security.ssl.");
 
     /** The JDK keeps addresses for 30 s and failures for 10 s. A lock would end before a server's move is noticed. */
