@@ -134,7 +134,12 @@ final class ClavigerCommand extends GroupCommand {
         // start.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", ".*");
-        return commandLine(CliContext.ofProcess(), commandsFor(List.of(args))).execute(args);
+        CliContext context = CliContext.ofProcess();
+        List<Map.Entry<String, Class<?>>> commands = commandsFor(List.of(args));
+        if (commands.size() == 1 && commands.get(0).getValue() != ServeCommand.class) {
+            TlsWarmUp.start(context, List.of(args));
+        }
+        return commandLine(context, commands).execute(args);
     }
 
     /** Returns the sub-commands that the arguments need. Reading the declarations of all would slow each start. */

@@ -26,6 +26,9 @@ public final class Main {
     public static void main(String[] args) {
         Supervisor.connect(args);
         NetworkSettings.apply();
+        if (System.getProperty(DatabaseTraining.PROPERTY) != null) {
+            DatabaseTraining.run();
+        }
         switch (System.getProperty(ProgramName.PROPERTY, "claviger")) {
             case "tcpnetlock_do" -> {
                 useServicesOfTheJdkOnly();

@@ -2,6 +2,7 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.tls.BadSecurityFileException;
+import io.claviger.tls.KeyStores;
 import io.claviger.tls.Pem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,7 +11,6 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.Optional;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
 final class ClientTls {
     /** Older versions are broken (RFC 8996). */
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
-
-    private static final char[] NO_PASSWORD = {};
 
     private ClientTls() {}
 
@@ -62,11 +60,7 @@ final class ClientTls {
         }
         X509Certificate[] chain =
                 Pem.read("client certificate", certificate.get()).certificates();
-        KeyStore store = emptyStore();
-        store.setKeyEntry("client", Pem.read("client key", key.get()).privateKey(chain[0]), NO_PASSWORD, chain);
-        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(store, NO_PASSWORD);
-        return keys.getKeyManagers();
+        return KeyStores.managers(Pem.read("client key", key.get()).privateKey(chain[0]), chain);
     }
 
     /** Returns null if no CA is set. Then the client trusts the CAs that this Java installation trusts. */
@@ -75,18 +69,12 @@ final class ClientTls {
         if (ca.isEmpty()) {
             return null;
         }
-        KeyStore store = emptyStore();
+        KeyStore store = KeyStores.empty();
         for (X509Certificate authority : Pem.read("CA", ca.get()).certificates()) {
             store.setCertificateEntry("ca" + store.size(), authority);
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store);
         return trust.getTrustManagers();
-    }
-
-    private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-        store.load(null, null);
-        return store;
     }
 }

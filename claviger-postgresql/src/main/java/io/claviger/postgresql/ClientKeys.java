@@ -1,6 +1,7 @@
 package io.claviger.postgresql;
 
 import io.claviger.tls.BadSecurityFileException;
+import io.claviger.tls.KeyStores;
 import io.claviger.tls.Pem;
 import io.claviger.tls.SmallFile;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.sql.SQLException;
@@ -22,7 +22,6 @@ import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.security.auth.callback.CallbackHandler;
 import javax.security.auth.callback.PasswordCallback;
 import org.postgresql.ssl.LazyKeyManager;
@@ -61,11 +60,7 @@ final class ClientKeys {
             return new KeyManager[] {new LazyKeyManager(certificate.toString(), key, asked, false)};
         }
         X509Certificate[] chain = Pem.read("sslcert", certificate).certificates();
-        KeyStore store = LibpqSslFactory.emptyStore();
-        store.setKeyEntry("client", pemKey(Path.of(key), chain[0], password), new char[0], chain);
-        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(store, new char[0]);
-        return keys.getKeyManagers();
+        return KeyStores.managers(pemKey(Path.of(key), chain[0], password), chain);
     }
 
     private static CallbackHandler passwordSource(Properties settings, char[] password) throws SQLException {

@@ -1,6 +1,7 @@
 package io.claviger.postgresql;
 
 import io.claviger.tls.BadSecurityFileException;
+import io.claviger.tls.KeyStores;
 import io.claviger.tls.SmallFile;
 import java.io.ByteArrayInputStream;
 import java.io.File;
@@ -95,7 +96,7 @@ public final class LibpqSslFactory extends WrappedFactory {
 
     private static KeyStore authorities(Path file)
             throws BadSecurityFileException, GeneralSecurityException, IOException {
-        KeyStore store = emptyStore();
+        KeyStore store = KeyStores.empty();
         try (InputStream in = new ByteArrayInputStream(SmallFile.read("sslrootcert", file))) {
             for (Certificate authority : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
                 store.setCertificateEntry("ca" + store.size(), authority);
@@ -116,12 +117,6 @@ public final class LibpqSslFactory extends WrappedFactory {
             throw new BadSecurityFileException(
                     "sslcrl", file.toPath(), "cannot be read as a list of revoked certificates");
         }
-    }
-
-    static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-        store.load(null, null);
-        return store;
     }
 
     /** Returns the path of one of the driver's default files. */
