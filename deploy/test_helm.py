@@ -83,6 +83,14 @@ class ValuesTest(HelmCase):
         self.assertEqual(list(pod_of(release[HOOK])[0]["affinity"]), ["nodeAffinity"])
         self.assertNotIn("app", release[HOOK]["spec"]["template"]["metadata"]["labels"])
 
+    def test_the_hook_can_be_omitted_without_a_change_to_the_servers(self) -> None:
+        others = {name: each for name, each in self.objects(ALL_VALUES).items() if not name.endswith("-upgrade-check")}
+        self.assertEqual(self.objects(ALL_VALUES | {"skipUpgradeCheck": True}), others)
+
+    def test_the_claim_has_the_kind_that_kubernetes_would_add(self) -> None:
+        [claim] = self.objects({})[SERVERS]["spec"]["volumeClaimTemplates"]
+        self.assertEqual((claim["apiVersion"], claim["kind"]), ("v1", "PersistentVolumeClaim"))
+
     def test_each_object_has_the_common_texts_unchanged(self):
         for each in self.objects(ALL_VALUES).values():
             self.assertEqual(each["metadata"]["labels"]["team"], "007")

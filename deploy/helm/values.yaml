@@ -9,6 +9,9 @@ resizeFrom: 0
 # How long a pod that is told to stop goes on while the majority needs it.
 stopWaitSeconds: 3600
 
+# Omits the hook that checks the nodes before an upgrade. Argo CD needs this for the first sync.
+skipUpgradeCheck: false
+
 # The whole name, such as registry.example.org/claviger:0.2.0, or its parts. The default tag is the chart's appVersion.
 # No image is published yet: docs/install.md says how to build it.
 image:

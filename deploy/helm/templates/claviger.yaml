@@ -142,7 +142,10 @@ spec:
         {{- end }}
   # Kubernetes cannot change this part, so it gets no labels or annotations.
   volumeClaimTemplates:
-    - metadata:
+    # Kubernetes would add the version and the kind, and Argo CD would report a difference.
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

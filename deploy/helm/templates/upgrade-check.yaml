@@ -1,5 +1,5 @@
 {{- $name := include "claviger.name" . }}
-{{- if gt (int .Values.nodes) 1 }}
+{{- if and (gt (int .Values.nodes) 1) (not .Values.skipUpgradeCheck) }}
 # An update stops the pod with the highest number even if another one is down. So it must not begin then.
 apiVersion: batch/v1
 kind: Job
