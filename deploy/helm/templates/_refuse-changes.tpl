@@ -76,13 +76,18 @@
 {{- end }}
 {{- end }}
 
-{{/* Another name would start empty servers, which grant the locks that clients hold. */}}
+{{/*
+Another name would start empty servers, which grant the locks that clients hold. Looks for the service for clients, because
+a change of the volumes deletes the StatefulSet.
+*/}}
 {{- define "claviger.refuseName" }}
-{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $name := include "claviger.name" . }}
+{{- range (lookup "v1" "Service" .Release.Namespace "").items }}
 {{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" "" . }}
 {{- $chart := dig "metadata" "labels" "claviger.io/chart" $.Chart.Name . }}
-{{- if and (eq $release $.Release.Name) (eq $chart $.Chart.Name) (eq (first .spec.template.spec.containers).name "claviger") }}
-{{- fail (printf "the name is %s, but the release has %s, and volumes cannot be renamed. Set fullnameOverride=%[2]s, or restore a backup in a new release" (include "claviger.name" $) .metadata.name) }}
+{{- $forClients := and (dig "spec" "selector" "app" "" . | eq .metadata.name) .spec.ports (eq (int (first .spec.ports).port) 7654) }}
+{{- if and (eq $release $.Release.Name) (eq $chart $.Chart.Name) $forClients (ne .metadata.name $name) }}
+{{- fail (printf "the name is %s, but the release has %s, and volumes cannot be renamed. Set fullnameOverride=%[2]s, or restore a backup in a new release" $name .metadata.name) }}
 {{- end }}
 {{- end }}
 {{- end }}

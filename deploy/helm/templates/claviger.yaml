@@ -20,7 +20,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  {{- include "claviger.metadata" (dict "root" $ "own" (dict "claviger.io/chart" .Chart.Name)) | nindent 2 }}
+  {{- include "claviger.metadata" (dict "root" $) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.nodes }}

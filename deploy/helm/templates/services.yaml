@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  {{- include "claviger.metadata" (dict "root" $ "annotations" (.Values.service).annotations) | nindent 2 }}
+  {{- include "claviger.metadata" (dict "root" $ "own" (dict "claviger.io/chart" .Chart.Name) "annotations" (.Values.service).annotations) | nindent 2 }}
 spec:
   type: {{ (.Values.service).type | default "ClusterIP" }}
   selector:
