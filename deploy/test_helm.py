@@ -91,6 +91,10 @@ class ValuesTest(HelmCase):
         [claim] = self.objects({})[SERVERS]["spec"]["volumeClaimTemplates"]
         self.assertEqual((claim["apiVersion"], claim["kind"]), ("v1", "PersistentVolumeClaim"))
 
+    def test_null_removes_a_label_from_the_node_selector(self) -> None:
+        pod, _ = pod_of(self.objects({"nodeSelector": {"pool": None, "disk": "ssd"}})[SERVERS])
+        self.assertEqual(pod["nodeSelector"], {"disk": "ssd"})
+
     def test_each_object_has_the_common_texts_unchanged(self):
         for each in self.objects(ALL_VALUES).values():
             self.assertEqual(each["metadata"]["labels"]["team"], "007")
@@ -133,6 +137,9 @@ class ValuesTest(HelmCase):
             ({"resources": {"limit": {}}}, "limit"),
             ({"resources": {"limits": {"cpu": "900m"}, "requests": {"cpu": 1}}}, "exceeds its limit"),
             ({"securityContext": {"fsGroup": 1}}, "fsGroup"),
+            ({"memory": "640m"}, "0.64 bytes"),
+            ({"resources": {"limits": {"memory": 1024}}}, "1024 bytes"),
+            ({"serviceMonitor": {"enabled": True, "interval": "45s", "scrapeTimeout": "1m"}}, "exceeds the interval"),
             ({"storage": "4GB"}, "storage"),
             ({"stopWaitSeconds": "1h"}, "stopWaitSeconds"),
             ({"nodes": 2}, "3, 5 or 7"),

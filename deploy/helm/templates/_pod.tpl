@@ -9,7 +9,10 @@ enableServiceLinks: false
 {{- end }}
 imagePullSecrets: {{- uniq $secrets | toYaml | nindent 2 }}
 {{- end }}
-{{- range $field, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with include "claviger.override" (list .Values.nodeSelector) | fromYaml }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- range $field, $value := pick .Values "tolerations" "priorityClassName" }}
 {{- if $value }}
 {{ dict $field $value | toYaml }}
 {{- end }}
@@ -39,6 +42,12 @@ securityContext: {{- include "claviger.override" (list $restricted .Values.secur
 {{- $givenLimits := (.given).limits | default dict }}
 {{- $requests := include "claviger.override" (list (dict "cpu" $cpu "memory" $memory) $givenRequests) | fromYaml }}
 {{- $limits := include "claviger.override" (list (dict "memory" $memory) $givenLimits) | fromYaml }}
+{{- range list $requests.memory $limits.memory | compact }}
+{{- $bytes := include "claviger.amount" . | float64 }}
+{{- if and (gt $bytes 0.0) (lt $bytes 1e6) }}
+{{- fail (printf "memory is %v, which Kubernetes reads as %v bytes. Use the unit Mi or Gi" . $bytes) }}
+{{- end }}
+{{- end }}
 {{- range $resource, $limit := $limits }}
 {{- $request := get $requests $resource }}
 {{- if gt (include "claviger.amount" $request | float64) (include "claviger.amount" $limit | float64) }}

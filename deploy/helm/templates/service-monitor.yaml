@@ -7,6 +7,10 @@
 {{- $trim := printf `%s get secret %s -o json | jq '.data[%q] |= (@base64d | gsub("[\r\n]"; "") | @base64)' | %[1]s replace -f -` $kubectl $password.name $password.key }}
 {{- fail (printf "the password in the secret %s has a line end, which Prometheus cannot send. The servers ignore it, so remove it:\n  %s\n" $password.name $trim) }}
 {{- end }}
+{{- $start := now }}
+{{- if and $monitor.interval $monitor.scrapeTimeout ((dateModify $monitor.scrapeTimeout $start).After (dateModify $monitor.interval $start)) }}
+{{- fail (printf "serviceMonitor.scrapeTimeout is %s, which exceeds the interval of %s, so the Prometheus Operator would scrape nothing. Lower the timeout" $monitor.scrapeTimeout $monitor.interval) }}
+{{- end }}
 {{- $selector := dict "claviger.io/metrics" $name }}
 # Lists each server once, also while it is not ready.
 apiVersion: v1
