@@ -91,7 +91,7 @@ public final class LdlmServer {
                 config,
                 server -> logStarted(server, config.security(), log),
                 () -> log.warn("Shutting down..."),
-                () -> Runtime.getRuntime().halt(0));
+                signal -> 0);
         return 0;
     }
 

@@ -99,11 +99,7 @@ public final class ServeCommand extends CliCommand {
             return CANNOT_START;
         }
         try {
-            // A shutdown hook cannot set the exit status, so it halts the JVM. The server is already closed then.
-            ServerProcess.run(
-                    config,
-                    server -> announce(server, dataDirectory()),
-                    () -> Runtime.getRuntime().halt(0));
+            ServerProcess.run(config, server -> announce(server, dataDirectory()), signal -> 0);
             return 0;
         } catch (ServerStartException e) {
             complain(e.getMessage() + hint(e));

@@ -1,5 +1,6 @@
 package io.claviger.cli.serve;
 
+import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
@@ -12,10 +13,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 
 /**
- * Runs a server as a process. The JVM answers TERM, INT and HUP with its shutdown hooks. The hook of this class closes
- * the server before the JVM ends.
+ * Runs a server as a process. TERM, INT and HUP start the JVM's shutdown hooks. The hook of this class closes the
+ * server, while those of agents and of the flight recorder write their results.
  */
 public final class ServerProcess {
     /** If a signal arrives during the start, the shutdown waits up to this long for the start. */
@@ -33,36 +35,40 @@ public final class ServerProcess {
     private static final long SMALL_HEAP_BYTES = 64 << 20;
 
     private final Runnable atSignal;
-    private final Runnable afterSignal;
     private final CompletableFuture<Optional<ClavigerServer>> startup = new CompletableFuture<>();
     private final CountDownLatch stopping = new CountDownLatch(1);
     private volatile boolean orderly;
+    private volatile boolean closed;
+    private volatile int exitStatus;
 
-    private ServerProcess(Runnable atSignal, Runnable afterSignal) {
+    private ServerProcess(Runnable atSignal) {
         this.atSignal = atSignal;
-        this.afterSignal = afterSignal;
     }
 
     /**
      * Runs a server.
      *
      * <p><b>Blocks</b> until a client sends an accepted {@code .server-shutdown}, and then returns for an orderly exit.
-     * After a signal it does not return: the server is closed, and {@code afterSignal} runs. Unless {@code afterSignal}
-     * ends the JVM itself, the exit status is that of the signal (143 after TERM).
+     * After a signal the server is closed, and the JVM ends.
      *
      * @param started called once the server accepts connections
+     * @param status gives the exit status after a signal
      * @throws ServerStartException if it cannot start
      */
-    public static void run(ServerConfig config, Consumer<ClavigerServer> started, Runnable afterSignal)
+    public static void run(ServerConfig config, Consumer<ClavigerServer> started, ToIntFunction<Signals.Kind> status)
             throws ServerStartException {
-        run(config, started, () -> {}, afterSignal);
+        run(config, started, () -> {}, status);
     }
 
     /** Runs a server like the other method. After a signal, {@code atSignal} runs before the server closes. */
     public static void run(
-            ServerConfig config, Consumer<ClavigerServer> started, Runnable atSignal, Runnable afterSignal)
+            ServerConfig config,
+            Consumer<ClavigerServer> started,
+            Runnable atSignal,
+            ToIntFunction<Signals.Kind> status)
             throws ServerStartException {
-        ServerProcess process = new ServerProcess(atSignal, afterSignal);
+        ServerProcess process = new ServerProcess(atSignal);
+        process.exitOnSignal(status);
         process.watchTheEnd();
         // The hook is added before the start, so that it also handles a signal during the start.
         Runtime.getRuntime().addShutdownHook(new Thread(process::stop, "stop"));
@@ -74,6 +80,17 @@ public final class ServerProcess {
             server.close();
         } finally {
             process.orderly = true;
+        }
+    }
+
+    private void exitOnSignal(ToIntFunction<Signals.Kind> status) {
+        try {
+            Signals.handle(signal -> {
+                exitStatus = status.applyAsInt(signal);
+                Runtime.getRuntime().exit(exitStatus);
+            });
+        } catch (IllegalStateException withoutHandlers) {
+            // With -Xrs, a signal ends the process at once.
         }
     }
 
@@ -97,6 +114,10 @@ public final class ServerProcess {
                         Thread.sleep(STOP_LIMIT.toMillis());
                     } catch (InterruptedException ended) {
                         return;
+                    }
+                    if (closed) {
+                        // Only another hook is late, such as that of an agent whose collector is down.
+                        Runtime.getRuntime().halt(exitStatus);
                     }
                     System.err.println(
                             "the server did not stop within " + Durations.format(STOP_LIMIT) + "; ending it");
@@ -124,7 +145,7 @@ public final class ServerProcess {
         }
         atSignal.run();
         started().ifPresent(ClavigerServer::close);
-        afterSignal.run();
+        closed = true;
     }
 
     /** Waits for a start that is still running. It may already have created the socket file, which must be deleted. */

@@ -2,6 +2,7 @@ package io.claviger.cli.tcpnetlock;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.output.TerminalText;
+import io.claviger.cli.process.Signals;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
 import io.claviger.server.ClavigerServer;
@@ -69,7 +70,7 @@ public final class TcpnetlockServer {
                     .console(false)
                     .allowShutdown(true)
                     .build();
-            ServerProcess.run(config, server -> logStarted(options, server, log), () -> {});
+            ServerProcess.run(config, server -> logStarted(options, server, log), Signals.Kind::status);
             return 0;
         } catch (UnknownHostException e) {
             return fail(UNKNOWN_HOST);
