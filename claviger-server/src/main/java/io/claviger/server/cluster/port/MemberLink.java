@@ -29,6 +29,7 @@ final class MemberLink {
     private final byte[] hello;
     private final Map<Long, Call> open = new LinkedHashMap<>();
     private @Nullable Channel channel;
+    private CompletableFuture<Channel> handshake = new CompletableFuture<>();
     private boolean isConnecting;
     private long calls;
     private long heardNanos;
@@ -76,6 +77,7 @@ final class MemberLink {
             return;
         }
         channel = opened;
+        handshake = NodeChannels.secured(opened);
         heardNanos = System.nanoTime();
         NodeChannels.write(opened, NodeChannels.HELLO, hello);
         // A copy, because a write that fails closes the connection.
@@ -91,6 +93,10 @@ final class MemberLink {
 
     /** Fails the calls that have waited for too long, and closes a silent connection. */
     void expire(long nowNanos) {
+        if (!handshake.isDone()) {
+            // Netty limits a handshake. A new one would only make a slow node slower.
+            heardNanos = nowNanos;
+        }
         if (channel != null && !open.isEmpty() && nowNanos - heardNanos > silenceNanos) {
             channel.close();
         }

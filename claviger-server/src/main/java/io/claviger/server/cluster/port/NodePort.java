@@ -21,9 +21,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -53,6 +51,7 @@ public final class NodePort {
     private final Member self;
     private final Duration electionTimeout;
     private final NodeChannels channels;
+    private final OutgoingQuestions questions;
     private final Map<String, Member> redirected = new ConcurrentHashMap<>();
     private volatile String group = "";
     private volatile @Nullable BiFunction<String, Channel, ChannelHandler> streams;
@@ -75,6 +74,7 @@ public final class NodePort {
         this.self = self;
         this.electionTimeout = electionTimeout;
         this.channels = new NodeChannels(self.address(), bound, tls, electionTimeout);
+        this.questions = new OutgoingQuestions(channels, tls != null);
     }
 
     /** Creates a port that will listen on the address that other nodes use. */
@@ -242,6 +242,7 @@ public final class NodePort {
 
     private void expire() {
         long now = System.nanoTime();
+        questions.expire(now);
         links.values().forEach(link -> link.expire(now));
         links.values().removeIf(link -> link.closeIfUnusedSince(now - UNUSED_NANOS));
     }
@@ -255,53 +256,7 @@ public final class NodePort {
      * @throws IOException if the node does not answer
      */
     public String ask(ServerAddress node, String question, int seconds) throws IOException {
-        CompletableFuture<String> answer = new CompletableFuture<>();
-        CompletableFuture<Channel> connected = channels.connect(node, new Asking(answer));
-        connected.whenComplete((channel, failure) -> {
-            if (channel != null) {
-                NodeChannels.write(channel, NodeChannels.QUESTION, question.getBytes(UTF_8));
-            } else {
-                answer.completeExceptionally(failure);
-            }
-        });
-        try {
-            return answer.get(seconds, TimeUnit.SECONDS);
-        } catch (ExecutionException failed) {
-            throw new IOException(node + " does not answer: " + NodeChannels.reason(failed), failed);
-        } catch (TimeoutException late) {
-            throw new IOException(node + " does not answer within " + seconds + " s", late);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted while waiting for " + node, interrupted);
-        } finally {
-            connected.thenAccept(Channel::close);
-        }
-    }
-
-    /** Waits for the answer to one question. */
-    private static final class Asking extends SimpleChannelInboundHandler<ByteBuf> {
-        private final CompletableFuture<String> answer;
-
-        Asking(CompletableFuture<String> answer) {
-            this.answer = answer;
-        }
-
-        @Override
-        protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
-            frame.skipBytes(1);
-            answer.complete(frame.toString(UTF_8));
-        }
-
-        @Override
-        public void channelInactive(ChannelHandlerContext ctx) {
-            answer.completeExceptionally(new IOException("it has closed the connection"));
-        }
-
-        @Override
-        public void exceptionCaught(ChannelHandlerContext ctx, Throwable lost) {
-            answer.completeExceptionally(lost);
-            ctx.close();
-        }
+        return questions.ask(node, question, seconds);
     }
 
     /** Closes the port and all connections. <b>Blocks</b> for a second at most. */

@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.security.NodeTls;
+import io.claviger.testkit.FaultProxy;
 import io.claviger.testkit.FreePorts;
 import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -246,6 +249,43 @@ class NodePortTest {
         tls.look();
         tls.look();
         return !before.equals(tls.accept());
+    }
+
+    @Test
+    @Tag("full")
+    void aSlowHandshakeIsNotBegunAnew_andServesFurtherQuestions() throws Exception {
+        NodeTls tls = identity("ours");
+        open("a-1", address, tls).join("group");
+        NodePort other = open("b-1", freeAddress(), tls);
+        other.join("group");
+        assertThat(other.ask(address, "card", 30)).isEqualTo("answer to card");
+        try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(address.host(), address.port()))) {
+            ServerAddress slow = new ServerAddress("localhost", proxy.address().getPort());
+            other.redirect(new Member("a-1", slow));
+            proxy.hold(FaultProxy.Direction.TO_CLIENT);
+            CompletableFuture<byte[]> echo = call(other, 30_000, (byte) 1);
+            // Longer than a member's connection may be silent.
+            assertThatThrownBy(() -> other.ask(slow, "first", 4)).hasMessageContaining("within 4 s");
+            proxy.heal();
+            proxy.refuse();
+            assertThat(other.ask(slow, "second", 30)).isEqualTo("answer to second");
+            assertThat(other.ask(slow, "third", 30)).isEqualTo("answer to third");
+            assertThat(echo.get()).containsExactly(1);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aLateAnswerIsNotTakenForTheNextOne() throws Exception {
+        NodePort node = open("a-1", address, identity("ours"));
+        try (FaultProxy proxy = FaultProxy.to(new InetSocketAddress(address.host(), address.port()))) {
+            ServerAddress slow = new ServerAddress("localhost", proxy.address().getPort());
+            assertThat(node.ask(slow, "first", 30)).isEqualTo("answer to first");
+            proxy.hold(FaultProxy.Direction.TO_CLIENT);
+            assertThatThrownBy(() -> node.ask(slow, "second", 1)).hasMessageContaining("within 1 s");
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(proxy::heal);
+            assertThat(node.ask(slow, "third", 30)).isEqualTo("answer to third");
+        }
     }
 
     @Test
