@@ -2,7 +2,11 @@ package io.claviger.shedlock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.LockClient;
+import io.claviger.local.LocalBackend;
+import io.claviger.local.LocalSpace;
 import io.claviger.test.TestLocks;
+import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.test.support.AbstractExtensibleLockProviderIntegrationTest;
@@ -15,9 +19,17 @@ class LocalProviderTest extends AbstractExtensibleLockProviderIntegrationTest {
     private final TestLocks locks = new TestLocks();
     private final ClavigerLockProvider provider = new ClavigerLockProvider(locks.client());
 
+    /** For exact limits, because the clock of {@link TestLocks} also advances by itself. */
+    private final VirtualTime clock = new VirtualTime();
+
+    private final LockClient client =
+            LockClient.over(new LocalBackend(new LocalSpace(clock, 0, 0), Runnable::run, () -> {}));
+    private final ClavigerLockProvider exact = new ClavigerLockProvider(client);
+
     @AfterEach
     void close() {
         locks.client().close();
+        client.close();
     }
 
     @Override
@@ -27,23 +39,23 @@ class LocalProviderTest extends AbstractExtensibleLockProviderIntegrationTest {
 
     @Override
     protected void doTestTimeout(Duration atMost) {
-        assertThat(provider.lock(lockConfig(LOCK_NAME1, atMost, Duration.ZERO))).isPresent();
-        locks.advance(atMost.minus(MOMENT));
-        assertLocked(LOCK_NAME1);
-        locks.advance(MOMENT);
-        assertUnlocked(LOCK_NAME1);
-        provider.lock(lockConfig(LOCK_NAME1)).orElseThrow().unlock();
+        assertThat(exact.lock(lockConfig(LOCK_NAME1, atMost, Duration.ZERO))).isPresent();
+        clock.advance(atMost.minus(MOMENT));
+        assertThat(client.holders(LOCK_NAME1)).hasSize(1);
+        clock.advance(MOMENT);
+        assertThat(client.holders(LOCK_NAME1)).isEmpty();
+        exact.lock(lockConfig(LOCK_NAME1)).orElseThrow().unlock();
     }
 
     @Override
     protected void doTestShouldLockAtLeastFor(int sleepMillis) {
-        provider.lock(lockConfig(LOCK_NAME1, LOCK_AT_LEAST_FOR.multipliedBy(2), LOCK_AT_LEAST_FOR))
+        exact.lock(lockConfig(LOCK_NAME1, LOCK_AT_LEAST_FOR.multipliedBy(2), LOCK_AT_LEAST_FOR))
                 .orElseThrow()
                 .unlock();
-        locks.advance(LOCK_AT_LEAST_FOR.minus(MOMENT));
-        assertThat(provider.lock(lockConfig(LOCK_NAME1))).isEmpty();
-        locks.advance(Duration.ofMillis(sleepMillis));
-        provider.lock(lockConfig(LOCK_NAME1)).orElseThrow().unlock();
+        clock.advance(LOCK_AT_LEAST_FOR.minus(MOMENT));
+        assertThat(exact.lock(lockConfig(LOCK_NAME1))).isEmpty();
+        clock.advance(Duration.ofMillis(sleepMillis));
+        exact.lock(lockConfig(LOCK_NAME1)).orElseThrow().unlock();
     }
 
     @Override
