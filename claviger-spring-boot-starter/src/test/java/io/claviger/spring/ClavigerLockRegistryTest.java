@@ -24,7 +24,7 @@ import org.springframework.integration.support.locks.DistributedLock;
 @Timeout(120)
 @SuppressWarnings("LockNotBeforeTry") // The tests look at a lock between its calls.
 class ClavigerLockRegistryTest {
-    private static final Duration LIFE = Duration.ofSeconds(10);
+    private static final Duration LIFE = Duration.ofMinutes(10);
 
     @RegisterExtension
     final TestLocks locks = new TestLocks();

@@ -47,7 +47,7 @@ import reactor.core.publisher.Sinks;
 @SuppressWarnings("LockNotBeforeTry") // The tests look at a lock between its calls.
 class LockedTest {
     private static final String NAME = "order/7";
-    private static final Duration LIFE = Duration.ofSeconds(10);
+    private static final Duration LIFE = Duration.ofMinutes(10);
     private static final Order ORDER = new Order(7);
 
     @RegisterExtension

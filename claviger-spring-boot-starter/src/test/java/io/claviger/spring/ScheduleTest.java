@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
+import io.claviger.local.LocalBackend;
+import io.claviger.local.LocalSpace;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Occurrence;
 import io.claviger.test.TestLocks;
+import io.claviger.test.VirtualTime;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -156,14 +159,20 @@ class ScheduleTest {
 
     @Test
     void O8_aCallGivesUpShortlyBeforeTheNextScheduledTime() throws InterruptedException {
-        client.lock("job").acquire();
-        CompletableFuture<?> waiting = jobs.often().toFuture();
-        locks.advance(Duration.ofSeconds(2));
-        assertThat(waiting).isNotDone();
-        locks.advance(Duration.ofMillis(1_500));
-        assertThatThrownBy(waiting::join)
-                .hasCauseInstanceOf(LockBusyException.class)
-                .hasMessageContaining("next scheduled time");
+        // The clock of TestLocks also advances by itself.
+        VirtualTime time = new VirtualTime();
+        try (LockClient exact = LockClient.over(new LocalBackend(new LocalSpace(time, 0, 0), Runnable::run, () -> {}));
+                var application = LockedBeans.start(exact, Jobs.class, Beans.class)) {
+            exact.lock("job").acquire();
+            CompletableFuture<?> waiting =
+                    application.getBean(Jobs.class).often().toFuture();
+            time.advance(Duration.ofSeconds(2));
+            assertThat(waiting).isNotDone();
+            time.advance(Duration.ofMillis(1_500));
+            assertThatThrownBy(waiting::join)
+                    .hasCauseInstanceOf(LockBusyException.class)
+                    .hasMessageContaining("next scheduled time");
+        }
     }
 
     @Test
