@@ -139,10 +139,8 @@ async function stop({name, claim}) {
   update();
   try {
     const {holders} = await ask('unlock?' + new URLSearchParams({name, token: claim.token}), {method: 'POST'});
-    if (holders) {
-      close();
-      return load();
-    }
+    load();
+    if (holders) return close();
     dialog.problem = `${claim.client.program} does not hold the lock any more. Nothing has changed.`;
   } catch (failure) {
     dialog.problem = failure.status ? `The server refused: ${failure.message}.`

@@ -3,7 +3,7 @@
 export const PAGE = 50;          // rows on a page, as the server sends them
 const SECONDS = 300;             // the length of the charts
 const PATIENCE = 10_000;
-const LONGEST_PAUSE = 8_000;
+const LONGEST_PAUSE = 8_000;     // between two requests: the page counts on, so old data would look current
 const POINTER_REST = 5_000;      // after this time, a resting pointer does not hold the rows any more
 
 export const state = {
@@ -177,6 +177,9 @@ function deny(message) {
   update();
 }
 
+/** A server with very many locks needs time for an answer. It should not spend it all on this page. */
+const pauseAfter = begun => Math.min(LONGEST_PAUSE, 10 * (performance.now() - begun));
+
 /** Repeats the second request of a view at its own pace. The main request reports a lost connection. */
 async function fetchExtra(path, extra) {
   const begun = performance.now();
@@ -184,7 +187,7 @@ async function fetchExtra(path, extra) {
   const first = extra.next === undefined;
   extra.next = Infinity;
   extra.answer = await ask(path).catch(() => extra.answer);
-  extra.next = begun + 20 * (performance.now() - begun);
+  extra.next = performance.now() + 2 * pauseAfter(begun);
   if (first) update();
 }
 
@@ -220,8 +223,7 @@ export async function load() {
   try {
     await fetchView(asked);
     if (asked !== state.route) return;
-    // A server with very many locks needs time for an answer. It should not spend it all on this page.
-    pause = Math.max(pause, 10 * (performance.now() - begun));
+    pause = Math.max(pause, pauseAfter(begun));
   } catch (failure) {
     if (asked !== state.route) return;
     if (failure.status === 401 || failure.status === 429) return refused(failure);

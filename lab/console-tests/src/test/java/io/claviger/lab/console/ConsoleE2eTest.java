@@ -65,6 +65,7 @@ class ConsoleE2eTest extends BrowserTest {
         visit("lock/db%2Fmigrate");
         press("Force release…");
         press("Stop flyway");
+        assertShows(main(), "This lock was revoked");
         visit("");
         assertShows(main().locator("tr.root"), "revoked");
         assertShows(main(), "1 lock is held. 2 sessions are open.");

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.assertions.LocatorAssertions.IsVisibleOptions;
 import com.microsoft.playwright.options.AriaRole;
 import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.once.Attempt;
+import io.claviger.once.Once;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.ServerStartException;
@@ -19,6 +21,8 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -69,7 +73,30 @@ class ConsoleFaultsE2eTest extends BrowserTest {
                 .grpcPort(ServerConfig.OFF)
                 .httpPort(http)
                 .build());
-        assertThat(banner).not().isVisible(new IsVisibleOptions().setTimeout(PATIENCE_MILLIS));
+        assertThat(banner).not().isVisible();
+    }
+
+    @Test
+    void thePageStaysCurrentAfterASlowAnswer() throws Exception {
+        // On the clock of the page, the first answer of each kind takes an hour.
+        page.addInitScript("""
+                const [realNow, realFetch, asked] = [performance.now.bind(performance), fetch, new Set()];
+                performance.now = () => realNow() + asked.size * 3_600_000;
+                window.fetch = (url, options) => {
+                    asked.add(url.split('?')[0]);
+                    return realFetch(url, options);
+                };""");
+        page.waitForResponse("**/api/v1/job-states*", () -> visit(""));
+        assertShows(main(), "No lock is held");
+        LockClient client = client("flyway", "db-1");
+        client.lock("db/migrate").acquire();
+        Instant now = Instant.now().truncatedTo(ChronoUnit.HOURS);
+        Once job = client.onceAt("backup", now, now.plus(1, ChronoUnit.DAYS));
+        try (Lease lease = job.lock().acquire()) {
+            ((Attempt) job.begin(lease).join()).exited(3).join();
+        }
+        assertShows(main(), "1 lock is held");
+        assertShows(main(), "1 job has failed");
     }
 
     @ParameterizedTest
