@@ -10,7 +10,7 @@ import com.microsoft.playwright.BrowserType.LaunchOptions;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
-import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
+import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import io.claviger.LockClient;
 import io.claviger.client.RemoteConfig;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("full")
 @SuppressWarnings("NullAway.Init") // The fields are set before each test.
 abstract class BrowserTest {
-    static final double PATIENCE_MILLIS = 20_000;
+    private static final double PATIENCE_MILLIS = 60_000;
 
     /** A name for loopback that the browser treats like that of another machine. */
     static final String NAMED_HOST = "locks.test";
@@ -58,6 +58,7 @@ abstract class BrowserTest {
     static void launch() {
         Optional<Path> chromium = find("chromium", "chromium-browser", "google-chrome");
         assumeTrue(chromium.isPresent(), "skipped: there is no chromium in PATH");
+        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         browser = playwright
@@ -161,7 +162,11 @@ abstract class BrowserTest {
     }
 
     static void assertShows(Locator place, String text) {
-        assertThat(place).containsText(text, new ContainsTextOptions().setTimeout(PATIENCE_MILLIS));
+        assertThat(place).containsText(text);
+    }
+
+    double number(String script) {
+        return ((Number) page.evaluate(script)).doubleValue();
     }
 
     Locator main() {

@@ -5,7 +5,6 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
-import com.microsoft.playwright.assertions.LocatorAssertions.HasCountOptions;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
@@ -57,7 +56,7 @@ class ClusterConsoleE2eTest extends BrowserTest {
         visit("server");
         assertShows(main(), "All 3 nodes are up");
         // Each node has told the leader about its start.
-        assertThat(page.getByText("Started")).hasCount(3, new HasCountOptions().setTimeout(PATIENCE_MILLIS));
+        assertThat(page.getByText("Started")).hasCount(3);
         shoot("cluster");
         Locator row = page.locator("tr", new Page.LocatorOptions().setHasText("Follower"))
                 .first();
