@@ -26,6 +26,7 @@ final class OutgoingCalls {
     private static final long LEAST_MILLIS = 10_000;
 
     private final Map<String, Executor> ordered = new ConcurrentHashMap<>();
+    private final Map<String, ReplicationWatch> watches = new ConcurrentHashMap<>();
     private final NodePort port;
     private final Contacts contacts;
     private final Supplier<DiskState> disk;
@@ -57,9 +58,11 @@ final class OutgoingCalls {
                 : callback.executor();
         long last = lastEntry(request);
         CompletableFuture<byte[]> result = new CompletableFuture<>();
-        result.thenApply(form -> note(to, last, form)).whenCompleteAsync(callback::complete, executor);
+        byte[] form = RaftMessages.encode(staleMembers.toSend(to, request), disk.get());
+        InvokeCallback watched = watches.computeIfAbsent(to.peer(), peer -> new ReplicationWatch(System::nanoTime))
+                .sent(request, callback);
+        result.thenApply(answer -> note(to, last, answer)).whenCompleteAsync(watched::complete, executor);
         try {
-            byte[] form = RaftMessages.encode(staleMembers.toSend(to, request), disk.get());
             port.call(to, form, Math.max(millis, LEAST_MILLIS), result);
         } catch (RejectedExecutionException closed) {
             throw new RemotingException(closed);

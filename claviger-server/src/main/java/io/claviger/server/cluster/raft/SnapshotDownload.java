@@ -144,6 +144,11 @@ final class SnapshotDownload extends SnapshotCopier {
 
     @Override
     public void close() throws IOException {
-        copier.close();
+        try {
+            copier.close();
+        } catch (IllegalStateException reportedByJoin) {
+            // After any other kind of exception, JRaft would refuse all entries from now on.
+            throw new IOException(reportedByJoin);
+        }
     }
 }

@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.ServerAddress;
+import io.claviger.engine.Command;
+import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
+import io.claviger.server.cluster.port.NodePort;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -90,6 +95,53 @@ class RaftLogE2eTest {
             node.log().resume(TestNode.GROUP);
         }
         await(() -> all.stream().anyMatch(TestNode::serves));
+    }
+
+    /** Makes a write, and returns whether the follower has all entries before it. */
+    private boolean keepsUp(TestNode follower) {
+        return all.stream().anyMatch(node -> {
+            long before = node.log().lastStored();
+            return node.serves() && follower.log().lastStored() >= before;
+        });
+    }
+
+    @Test
+    void aFollowerCatchesUpAfterItsRefusalHasCrossedTheOfferOfASnapshot() throws Exception {
+        System.setProperty(SNAPSHOT_BYTES, "8000");
+        found();
+        add(b, c);
+        c.stop();
+        LateFollower late = new LateFollower();
+        NodePort port = new NodePort(c.member, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        try {
+            port.join(TestNode.GROUP.toString());
+            port.listen(question -> "", late);
+            await(() -> (a.confirms(new Command.Tick()) || b.confirms(new Command.Tick())) && late.isDone);
+        } finally {
+            port.close();
+        }
+        c.resume();
+        await(() -> keepsUp(c));
+    }
+
+    @Test
+    void aFollowerCatchesUpAfterAnUncheckedExceptionInItsDownload() throws Exception {
+        System.setProperty(SNAPSHOT_BYTES, "8000");
+        found();
+        add(b, c);
+        c.stop();
+        AtomicInteger snapshots = new AtomicInteger();
+        AtomicInteger downloads = new AtomicInteger();
+        a.steps = step -> snapshots.addAndGet(step == SnapshotStep.REPORT ? 1 : 0);
+        c.steps = step -> {
+            if (step == SnapshotStep.PREPARE && downloads.incrementAndGet() == 1) {
+                throw new UncheckedIOException(new IOException("the directory cannot be listed"));
+            }
+        };
+        await(() -> (a.serves() || b.serves()) && snapshots.get() > 4);
+        c.resume();
+        await(() -> keepsUp(c));
+        assertThat(downloads).hasValueGreaterThan(1);
     }
 
     @Test
