@@ -116,7 +116,8 @@ def test_celery_skips_a_running_task_and_reports_once_for_two_beats(run, client,
     beats = [run(*celery, "beat", "-l", "info", "-s", f"schedule{number}") for number in range(2)]
     until(lambda: all("Sending due task" in beat() for beat in beats))
     until(lambda: len(re.findall(r"tasks.report\S* succeeded", log())) >= 4)
-    assert notes().count("report") == len(client.records.list(".claviger/once/report/")) >= 1
+    days = [day for day in client.records.list(".claviger/once/report/") if re.search(r"/\d{4}-\d\d-\d\d$", day.key)]
+    assert notes().count("report") == len(days) >= 1
     assert "Traceback" not in log()
 
 
