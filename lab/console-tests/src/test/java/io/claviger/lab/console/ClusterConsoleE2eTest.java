@@ -13,6 +13,7 @@ import io.claviger.server.ClusterConfig;
 import io.claviger.server.ServerConfig;
 import io.claviger.testkit.FreePorts;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -22,6 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Looks at a cluster of three nodes while one of them fails. */
 class ClusterConsoleE2eTest extends BrowserTest {
+    /** A busy machine must not cause an election, which would end the calls that a follower forwards. */
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(10);
+
     @TempDir
     Path folder;
 
@@ -36,7 +40,7 @@ class ClusterConsoleE2eTest extends BrowserTest {
     private ClavigerServer node(String name) throws Exception {
         ClavigerServer node = start(ServerConfig.builder()
                 .dataDirectory(folder.resolve(name))
-                .cluster(new ClusterConfig(name, members, Optional.empty())));
+                .cluster(new ClusterConfig(name, members, Optional.empty(), ELECTION_TIMEOUT)));
         open.add(node);
         return node;
     }
