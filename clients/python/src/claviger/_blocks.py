@@ -35,7 +35,7 @@ def _opcodes(names: str) -> frozenset[int]:
 
 
 _WITH = _opcodes("SETUP_WITH BEFORE_WITH BEFORE_ASYNC_WITH LOAD_SPECIAL")
-_CALLS_ENTER = _opcodes("CACHE CALL GET_AWAITABLE LOAD_CONST EXTENDED_ARG SEND YIELD_FROM")
+_CALLS_ENTER = _opcodes("CACHE CALL GET_AWAITABLE PUSH_NULL LOAD_CONST LOAD_COMMON_CONSTANT EXTENDED_ARG SEND YIELD_FROM")
 _WRAPPERS = ("__enter__", "__aenter__", "__exit__", "__aexit__")
 
 _fetched = threading.local()
@@ -90,6 +90,8 @@ class Exit:
                 self._prepare(instance, block)
             # The callback's argument becomes the second one of `submit`, which ignores it.
             block.alarm = weakref.ref(function, functools.partial(_background.workers().submit, block.dropped))
+        elif (stack := _exit_stack(frame)) is not None and self._prepare is None:
+            frame, function = stack, functools.partial(self._function, block, instance)
         else:
             return functools.partial(self._function, None, instance)
         if self._prepare is None:
@@ -162,6 +164,15 @@ class LooseBlocks:
         for block in self._open.copy():
             if not block.is_counted and block.count():
                 return
+
+
+def _exit_stack(frame: FrameType) -> FrameType | None:
+    """Returns the frame of the ExitStack that fetches `__exit__`. Since Python 3.15, it asks the instance."""
+    while frame.f_globals.get("__name__") in ("contextlib", "inspect") and frame.f_back is not None:
+        if frame.f_code.co_name in ("enter_context", "enter_async_context"):
+            return frame
+        frame = frame.f_back
+    return None
 
 
 def _outside_of_wrappers(frame: FrameType) -> FrameType:
