@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import collections
-from http.client import HTTPConnection, HTTPException, IncompleteRead  # Not the replacements of a VCR.py cassette.
+from http.client import HTTPConnection, HTTPException, HTTPResponse, IncompleteRead  # Not the replacements of a VCR.py cassette.
 from typing import Protocol
 
 from ._answer import Answer, Call
@@ -26,6 +26,8 @@ _MAX_IDLE_SECONDS = 25.0
 _RESERVED_SECONDS = 0.5
 # JSON can make a snapshot of 4 MiB several times as long.
 _MAX_BODY_BYTES = 64 << 20
+# Python 3.9 clears a buffer of the size that a read asks for.
+_PART_BYTES = 64 << 10
 
 
 class BrokenExchange(Exception):
@@ -88,9 +90,7 @@ class Connections:
             connection.http.request(call.method, path, call.body, {**self._headers, **call.headers})
             connection.socket.flush(timeout + call.wait)
             with connection.http.getresponse() as response:
-                body = response.read(_MAX_BODY_BYTES)
-                if response.length or response.read(1):
-                    raise IncompleteRead(b"")
+                body = _body(response)
         except BaseException as failure:
             if connection is not None:
                 self._discard(connection)
@@ -146,3 +146,12 @@ class Connections:
     def _discard(self, connection: _Connection) -> None:
         connection.socket.disconnect()
         self._open.discard(connection)
+
+
+def _body(response: HTTPResponse) -> bytes:
+    body = bytearray()
+    while len(body) <= _MAX_BODY_BYTES and (part := response.read(_PART_BYTES)):
+        body += part
+    if response.length or len(body) > _MAX_BODY_BYTES:
+        raise IncompleteRead(b"")
+    return bytes(body)
