@@ -89,7 +89,7 @@ start_busy() {
 # Waits until a line of a file matches: wait_for_line FILE PATTERN
 wait_for_line() {
   local i
-  for i in $(seq 600); do
+  for i in $(seq 2400); do
     if grep -q "$2" "$1"; then
       return
     fi
@@ -121,7 +121,7 @@ free_port() {
 # Waits until somebody listens: wait_for_port PORT
 wait_for_port() {
   local i
-  for i in $(seq 300); do
+  for i in $(seq 2400); do
     if (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; then
       return
     fi

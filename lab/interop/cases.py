@@ -11,6 +11,12 @@ from pathlib import Path
 TIMEOUT = 20.0
 """Seconds until anything that should happen has failed to."""
 
+START_TIMEOUT = 180.0
+"""Seconds that a server or a driver may take to start. That needs seconds of CPU time, which other programs may compete for."""
+
+BUILD_TIMEOUT = 900.0
+"""Seconds that building or installing a program may take."""
+
 CASES = []
 
 

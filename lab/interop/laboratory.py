@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import threading
 
-from cases import Skip
+from cases import BUILD_TIMEOUT, Skip
 
 BUILDING = threading.Lock()
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), '..', '..'))
@@ -25,7 +25,7 @@ def _classpath():
     if not shutil.which('mvn'):
         raise Skip('there is no mvn to build the laboratory with')
     script = '. lab/bench/common.sh; build_lab; echo "$CLASSPATH"'
-    ran = subprocess.run(['bash', '-c', script], cwd=ROOT, capture_output=True, text=True, timeout=580, check=False)
+    ran = subprocess.run(['bash', '-c', script], cwd=ROOT, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
     if ran.returncode != 0:
         raise AssertionError('the laboratory cannot be built: ' + ran.stderr[-4000:])
     return ran.stdout.strip().replace('lab/target/classes', os.path.join(ROOT, 'lab', 'target', 'classes'))

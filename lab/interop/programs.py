@@ -7,7 +7,7 @@ import signal
 import subprocess
 import threading
 
-from cases import TIMEOUT, wait_until
+from cases import START_TIMEOUT, TIMEOUT, wait_until
 
 
 class Program:
@@ -46,14 +46,21 @@ class Program:
     def pid(self):
         return self.process.pid
 
-    def says(self, pattern, stream='stdout'):
+    def says(self, pattern, stream='stdout', timeout=TIMEOUT):
         """Waits for a text on standard output, or on standard error, and returns the match."""
         def look():
             match = re.search(pattern, getattr(self, stream))
             if not match and self.process.poll() is not None and not any(r.is_alive() for r in self.readers):
                 raise AssertionError('ended with %s: %r %r' % (self.process.returncode, self.stdout, self.stderr))
             return match
-        return wait_until(look, pattern)
+        return wait_until(look, pattern, timeout)
+
+    def await_ready(self) -> None:
+        """Waits until `claviger serve` accepts clients."""
+        try:
+            self.says(r'(?m)^ready$', timeout=START_TIMEOUT)
+        except AssertionError as failure:
+            raise AssertionError('the server has not started: %r %r' % (self.stdout, self.stderr)) from failure
 
     def status(self):
         """Waits for the end and returns the exit status, negative for a signal."""

@@ -9,7 +9,7 @@ import subprocess
 import threading
 
 import laboratory
-from cases import CASES, Skip
+from cases import BUILD_TIMEOUT, CASES, START_TIMEOUT, Skip
 from place import DYNALOCK_TABLE, LYNK_TABLE
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -51,7 +51,7 @@ def _built(work):
     shutil.rmtree(folder, ignore_errors=True)
     shutil.copytree(os.path.join(HERE, 'drivers', 'dynalock'), folder)
     built = subprocess.run(['go', 'build', '-o', folder + '/bin/', './dynalock1', './dynalock2'], cwd=folder,
-                           capture_output=True, text=True, timeout=300, check=False)
+                           capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
     with open(folder + '.log', 'w', encoding='utf-8') as log:
         log.write(built.stdout + built.stderr)
     return folder + '/bin', 'go cannot build it, see lab/target/dynamodb-interop/dynalock.log'
@@ -71,7 +71,7 @@ class Party:
             options = {'table': LYNK_TABLE, 'host': who, **options}
         else:
             options = {'table': DYNALOCK_TABLE, 'partition': 'Part', **options}
-        self.ask('open', kind=layout, **options)
+        succeeded(self.send('open', kind=layout, **options), timeout=START_TIMEOUT)
 
     def send(self, what, **request):
         return self.driver.send(what, client=self.client, **request)

@@ -10,16 +10,13 @@ import urllib.request
 import boto3
 from botocore.config import Config
 
-from cases import TIMEOUT, Skip, free_port, wait_until
+from cases import START_TIMEOUT, TIMEOUT, Skip, free_port, wait_until
 from driver import Driver
 from laboratory import ROOT
 from programs import Program
 
 LYNK_TABLE = 'interop-lynk'
 DYNALOCK_TABLE = 'interop-dynalock'
-
-START_TIMEOUT = 180
-"""Seconds that an emulator may take to start."""
 
 AWS = {
     'AWS_REGION': 'eu-west-1', 'AWS_DEFAULT_REGION': 'eu-west-1', 'AWS_ACCESS_KEY_ID': 'interop',

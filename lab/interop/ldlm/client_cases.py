@@ -188,9 +188,6 @@ def extremes(subject):
 def auto_renewal(subject):
     client = subject.client(auto_renew=True, min_interval=1)
     plain = subject.client(subject.new_driver(), auto_renew=False)
-    for each in client, plain:
-        # The first call of a JVM loads gRPC, which is no part of the timeout.
-        each.unlock(subject.name, locked(each.lock(subject.name)))
     begun = time.monotonic()
     kept = locked(client.lock(subject.name, lock_timeout_seconds=2))
     ends = fresh()

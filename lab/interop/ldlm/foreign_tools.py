@@ -11,7 +11,7 @@ import sys
 import time
 import urllib.request
 
-from cases import CASES, Skip, equal
+from cases import BUILD_TIMEOUT, CASES, Skip, equal
 from place import SERVERS
 from rest import Rest
 
@@ -77,7 +77,7 @@ def install(work, package):
         shutil.rmtree(folder, ignore_errors=True)
         for command in ([sys.executable, '-m', 'venv', folder],
                         [folder + '/bin/pip', 'install', '-q', '--disable-pip-version-check', package]):
-            ran = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+            ran = subprocess.run(command, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
             if ran.returncode != 0:
                 raise Skip('%s: %s' % (package, (ran.stderr.strip().splitlines() or ['failed'])[-1]))
         with open(folder + '/.complete', 'w', encoding='ascii'):

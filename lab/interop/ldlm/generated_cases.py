@@ -3,7 +3,7 @@
 import os
 import subprocess
 
-from cases import CASES
+from cases import BUILD_TIMEOUT, CASES
 from foreign_tools import install
 from place import SERVERS
 
@@ -43,7 +43,7 @@ def use_generated_client(place):
     generate = ['openapi-python-client', 'generate', '--url', url + '/openapi.json', '--meta', 'none',
                 '--output-path', 'locks', '--fail-on-warning']
     for command in generate, ['python', '-c', PROGRAM, url]:
-        ran = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, cwd=folder,
+        ran = subprocess.run(command, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False, cwd=folder,
                              env={**os.environ, 'PATH': programs + os.pathsep + os.environ['PATH'], 'no_proxy': '*'})
         assert ran.returncode == 0, (ran.stdout + ran.stderr)[-6000:]
 

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-from cases import Skip
+from cases import BUILD_TIMEOUT, Skip
 from nodeclient import PROTO
 from place import HERE
 
@@ -37,6 +37,6 @@ def _built(work):
 
 
 def _run(command, folder):
-    ran = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=300, check=False)
+    ran = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
     if ran.returncode != 0:
         raise Skip('%s failed: %s' % (' '.join(command[:3]), ran.stderr.strip()[-300:]))

@@ -8,12 +8,14 @@ an exception of the client library `raised` besides. Some can do more: `cancel` 
 
 import itertools
 
+from cases import START_TIMEOUT
+
 NUMBERS = itertools.count(1)
 
 
 def open_client(driver, address, **options):
     client = Client(driver, 'c%d' % next(NUMBERS))
-    client.ask('open', address=address, **options)
+    client.send('open', address=address, **options).answer(START_TIMEOUT)
     return client
 
 

@@ -5,7 +5,7 @@ import os
 import shutil
 import subprocess
 
-from cases import Skip
+from cases import BUILD_TIMEOUT, Skip
 from place import HERE
 
 FOLDER = os.path.join(HERE, 'drivers', 'node')
@@ -27,7 +27,7 @@ def _installed(work):
     for name in ('package.json', 'driver.js'):
         shutil.copy(os.path.join(FOLDER, name), folder)
     ran = subprocess.run(['npm', 'install', '--no-audit', '--no-fund', '--ignore-scripts', '--no-package-lock'], cwd=folder,
-                         capture_output=True, text=True, timeout=180, check=False)
+                         capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
     if ran.returncode != 0:
         raise Skip('npm install failed: ' + (ran.stderr.strip().splitlines() or ['?'])[-1])
     return folder

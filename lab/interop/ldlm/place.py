@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 
 import certificates
-from cases import Skip, equal, free_port, wait_until
+from cases import START_TIMEOUT, Skip, equal, free_port, wait_until
 from programs import Program
 from wire import Wire
 
@@ -99,19 +99,20 @@ class Place:
             options += ['--client-ca' if kind == 'serve' else '--client_ca', certificates.path('ca.pem')]
         ipc_socket = ipc_socket or os.path.join(self.folder(), 'ipc.sock')
         start = self._serve if kind == 'serve' else self._ldlm_server
-        return start(kind, grpc, ipc_socket, [*options, *arguments], security)
+        # The kernel gives such a port to no other socket, so a case can restart the server on it.
+        return start(kind, grpc or free_port(), ipc_socket, [*options, *arguments], security)
 
     def _serve(self, kind, grpc, ipc_socket, options, security):
         program = self.start([self.ours + '/claviger', 'serve', '--volatile', '--text-port', 'off', '--grpc-port',
                               str(grpc), '--http-port', '0', '--ipc-socket', ipc_socket, *options])
-        program.says(r'(?m)^ready$')
+        program.await_ready()
         grpc, http = (int(program.says(r'(?m)^%s \S*:(\d+)$' % front).group(1)) for front in ('grpc', 'http'))
         return Server(kind, program, grpc, http, ipc_socket, security)
 
     def _ldlm_server(self, kind, grpc, ipc_socket, options, security):
         command = self.original_program('ldlm-server') if kind == 'original' else self.ours + '/ldlm-server'
         # Both log the port that was asked for, so 0 would not tell which it is.
-        grpc, http = grpc or free_port(), free_port()
+        http = free_port()
         program = self.start([command, '-l', '127.0.0.1:%d' % grpc, '-r', '127.0.0.1:%d' % http,
                               '--ipc_socket_file', ipc_socket, *options])
 
@@ -121,5 +122,5 @@ class Place:
                 for port in (grpc, http):
                     socket.create_connection(('127.0.0.1', port), 1).close()
                 return True
-        wait_until(listens, 'the server to listen')
+        wait_until(listens, 'the server to listen', START_TIMEOUT)
         return Server(kind, program, grpc, http, ipc_socket, security)

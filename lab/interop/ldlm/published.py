@@ -7,14 +7,14 @@ import shutil
 import subprocess
 import sys
 
-from cases import CASES, Skip
+from cases import BUILD_TIMEOUT, CASES, Skip
 from place import HERE, SERVERS
 
 VERSION = '1.1.3'
 
 
 def run(command, **options):
-    return subprocess.run(command, capture_output=True, text=True, timeout=300, check=False, **options)
+    return subprocess.run(command, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False, **options)
 
 
 @functools.lru_cache(maxsize=1)

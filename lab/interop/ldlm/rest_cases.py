@@ -109,9 +109,9 @@ def renew(_, server):
     with Rest(server) as client, Rest(server) as other:
         name = fresh()
         key = client.lock(name, lock_timeout_seconds=1)['key']
+        begun = time.monotonic()
         renewed = client.renew(name, key, 3)
         equal((renewed['locked'], renewed['name'], renewed['key']), (True, name, key))
-        begun = time.monotonic()
         wait_until(lambda: other.lock(name)['locked'], name + ' to expire')
         assert 2.5 < time.monotonic() - begun < 9
 
@@ -249,8 +249,8 @@ def idle(_, server):
     with server.wire() as wire:
         for _ in range(4):
             time.sleep(1)
+            begun = time.monotonic()
             equal((client.ask('GET', '/nothing').status, wire.is_held(name)), (404, True))
-        begun = time.monotonic()
         wait_until(lambda: not wire.is_held(name), name + ' to be released')
         assert 1.5 < time.monotonic() - begun < 9
     reply = client.ask('POST', '/v1/lock', {'name': name})

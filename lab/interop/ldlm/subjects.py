@@ -6,7 +6,7 @@ import os
 import goclient
 import javaclient
 import nodeclient
-from cases import CASES, Skip
+from cases import CASES, START_TIMEOUT, Skip
 from driver import Driver
 from ldlm_client import open_client
 from place import HERE, SERVERS
@@ -63,7 +63,15 @@ class Subject:
         """A process of its own: some clients share a connection with others of their process."""
         driver = Driver(self.kind.command(self.place))
         self.place.stack.callback(driver.close)
+        if self.can('own'):
+            self._warm_up(driver)
         return driver
+
+    def _warm_up(self, driver: Driver) -> None:
+        """The first call of a JVM loads gRPC, which is no part of the times that a case checks."""
+        client, name = self.client(driver), fresh()
+        client.unlock(name, client.send('try_lock', name=name).answer(START_TIMEOUT).key)
+        client.close()
 
     def client(self, driver=None, **options):
         """A client that gives up at once instead of retrying, unless told otherwise. None takes an option away."""

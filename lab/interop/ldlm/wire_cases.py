@@ -106,9 +106,9 @@ def waits_for_ever(_, server):
             'wait_timeout_seconds': 0})]
         time.sleep(1.5)
         equal([call.done() for call in calls], [False, False])
+        begun = time.monotonic()
         wire.unlock(name, key)
         granted = wait_until(lambda: [call for call in calls if call.done()], 'a grant')[0].result()
-        begun = time.monotonic()
         equal(granted.locked, True)
         # Nobody unlocks: the second one is granted when the first one's timeout has passed.
         second = [call for call in calls if call.result() is not granted][0].result()

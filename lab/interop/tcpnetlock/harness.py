@@ -5,7 +5,7 @@ import os
 import socket
 import subprocess
 
-from cases import TIMEOUT, equal, free_port, wait_until
+from cases import START_TIMEOUT, TIMEOUT, equal, free_port, wait_until
 from programs import Program
 
 
@@ -91,7 +91,7 @@ class Place:
         """Starts our `claviger serve`; returns the program and the port."""
         server = self.start([self.ours + '/claviger', 'serve', '--volatile', '--text-port', '0',
                              '--grpc-port', 'off', '--http-port', 'off'])
-        server.says(r'(?m)^ready$')
+        server.await_ready()
         return server, int(server.says(r'(?m)^text \S*:(\d+)$').group(1))
 
     def original_server(self):
@@ -111,5 +111,5 @@ class Place:
                 return ask(port, '.ping') == 'pong'
             except OSError:
                 return False
-        wait_until(answers, 'the server to answer')
+        wait_until(answers, 'the server to answer', START_TIMEOUT)
         return server, port

@@ -2,7 +2,7 @@
 
 import signal
 
-from cases import case, contains, equal, free_port
+from cases import START_TIMEOUT, case, contains, equal, free_port
 from harness import Line, ask, holding, is_held, wait_free
 
 
@@ -152,7 +152,7 @@ def client_server_stops(place):
 def server_options(place):
     port = free_port()
     server = place.start([place.ours + '/tcpnetlock_server', '--listen', '127.0.0.1', '--port', str(port), '--info'])
-    server.says('Started server', 'stderr')
+    server.says('Started server', 'stderr', START_TIMEOUT)
     equal(ask(port, 'lock,name:options'), 'ok')
     server.says("Lock granted: Lock: 'options'", 'stderr')
     second = place.run([place.ours + '/tcpnetlock_server', '--listen', '127.0.0.1', '--port', str(port)])

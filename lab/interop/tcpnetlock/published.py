@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-from cases import Skip, case
+from cases import BUILD_TIMEOUT, Skip, case
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 LAB = os.path.dirname(os.path.dirname(HERE))
@@ -16,7 +16,7 @@ VERSION = '0.1.8'
 
 def pip(*arguments):
     command = [sys.executable, '-m', 'pip', '-q', '--disable-pip-version-check', *arguments]
-    ran = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    ran = subprocess.run(command, capture_output=True, text=True, timeout=BUILD_TIMEOUT, check=False)
     if ran.returncode != 0:
         raise Skip('pip %s: %s' % (arguments[0], (ran.stderr.strip().splitlines() or ['failed'])[-1]))
 

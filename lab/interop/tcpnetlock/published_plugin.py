@@ -6,7 +6,7 @@ import subprocess
 import time
 import types
 
-from cases import free_port
+from cases import START_TIMEOUT, free_port
 from tcpnetlock.server import server as original
 
 
@@ -34,7 +34,7 @@ class OurServer:
         self._context = types.SimpleNamespace(_locks=HeldNames(host, port))
         self.process = subprocess.Popen(
             [os.environ['CLAVIGER_BIN'] + '/tcpnetlock_server', '--listen', host, '--port', str(port)])
-        deadline = time.monotonic() + 20
+        deadline = time.monotonic() + START_TIMEOUT
         while time.monotonic() < deadline and self.process.poll() is None:
             try:
                 socket.create_connection((host, port), 1).close()
