@@ -97,7 +97,9 @@ class RunOnceE2eTest {
     }
 
     private Program.Result startAt(String time, String period) throws Exception {
-        List<String> words = new ArrayList<>(List.of("faketime", time));
+        // faketime fails if a killed process with the same id has left these files.
+        String faketime = "rm -f /dev/shm/faketime_shm_$$ /dev/shm/sem.faketime_sem_$$; exec faketime \"$@\"";
+        List<String> words = new ArrayList<>(List.of("sh", "-c", faketime, "sh", time));
         words.addAll(server.wrapper("run", "job", "--once-per", period));
         words.addAll(List.of("printenv", "CLAVIGER_ONCE_KEY"));
         return start(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"), words).await();

@@ -157,7 +157,7 @@ final class Node {
     void destroy() {
         Process started = process;
         if (started != null) {
-            started.destroyForcibly();
+            deleteSharedMemory(started.destroyForcibly());
         }
     }
 
@@ -165,6 +165,7 @@ final class Node {
     void kill() throws InterruptedException {
         if (isStarted()) {
             running().destroyForcibly().waitFor();
+            deleteSharedMemory(running());
             process = null;
         }
     }
@@ -179,7 +180,15 @@ final class Node {
         if (!running().waitFor(Patience.SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("node " + name + " still runs " + Patience.SECONDS + " s after SIGTERM");
         }
+        deleteSharedMemory(running());
         process = null;
+    }
+
+    /** Deletes what libfaketime leaves behind. With these files, a later {@code faketime} with the same process id fails. */
+    private static void deleteSharedMemory(Process ended) {
+        for (String prefix : List.of("faketime_shm_", "sem.faketime_sem_")) {
+            var unused = Path.of("/dev/shm", prefix + ended.pid()).toFile().delete();
+        }
     }
 
     void freeze() throws IOException, InterruptedException {
