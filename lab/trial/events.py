@@ -136,8 +136,10 @@ def password(trial: Trial, chance: random.Random) -> None:
             trial.store.change_password()
     forgotten = trial.launch(wrong_password=True)
     if forgotten.await_ready():
-        request = next(request for request in trial.host.requests.values() if request.locks)
-        forgotten.ask(request.line.format(id=0, round=0), request.login or trial.host.login)
+        if request := next((request for request in trial.host.requests.values() if request.locks), None):
+            forgotten.ask(request.line.format(id=0, round=0), request.login or trial.host.login)
+        else:
+            trial.wait(lambda: any(line.source == forgotten.name for line in trial.record.lines), 2 * trial.host.period_seconds)
         forgotten.terminate()
 
 

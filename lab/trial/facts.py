@@ -14,6 +14,8 @@ STREAK = 8
 
 def recovery(host: Host, answers: list[Answer], instance: str, since: float) -> float:
     """Returns when an instance had recovered, judging by the requests that were sent after a time."""
+    if not host.requests:
+        return since
     times = [
         answer.answered if answer.status in host.requests[answer.request].statuses else NEVER
         for answer in answers

@@ -7,7 +7,7 @@ import json
 import os
 import subprocess
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -33,19 +33,22 @@ class Request:
 class Host:
     name: str
     stores: list[str]
-    schemas: list[str]
-    ready_path: str
     grace_seconds: float
     own_stop_seconds: float
     job: str
     period_seconds: int
     job_seconds: float
-    tick_seconds: float
     loss_pattern: str
     outage_pattern: str
-    foreign_pattern: str
-    login: str
-    requests: dict[str, Request]
+    http: bool = False
+    schemas: Sequence[str] = ()
+    ready_path: str = ""
+    term_all: bool = False
+    tick_seconds: float = 0
+    warning_pattern: str = ""
+    foreign_pattern: str = "(?!)"
+    login: str = ""
+    requests: dict[str, Request] = field(default_factory=dict)
 
     @staticmethod
     def names() -> list[str]:
@@ -54,7 +57,7 @@ class Host:
     @staticmethod
     def load(name: str) -> Host:
         fields = json.loads((HOSTS / name / "host.json").read_text())
-        fields["requests"] = {request["name"]: Request(**request) for request in fields["requests"]}
+        fields["requests"] = {request["name"]: Request(**request) for request in fields.get("requests", [])}
         return Host(name, **fields)
 
     @property

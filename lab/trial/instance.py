@@ -1,4 +1,4 @@
-"""One process of the application."""
+"""One instance of the application, with all its processes."""
 
 from __future__ import annotations
 
@@ -15,6 +15,21 @@ from pathlib import Path
 from host import Host
 from record import NEVER, Life
 from tools import PATIENCE_SECONDS, TrialError, free_port
+
+
+def processes_of(session: int) -> list[int]:
+    """Returns the living processes of a session, and their descendants in other sessions."""
+    found, parents = [], {}
+    for file in (Path("/proc", name, "stat") for name in os.listdir("/proc") if name.isdigit()):
+        with contextlib.suppress(OSError, ValueError):
+            state, parent, _, own_session = file.read_bytes().rpartition(b")")[2].split()[:4]
+            if state != b"Z" and int(own_session) == session:
+                found.append(int(file.parent.name))
+            elif state != b"Z":
+                parents[int(file.parent.name)] = int(parent)
+    for process in found:
+        found += [child for child, parent in parents.items() if parent == process]
+    return found
 
 
 class Instance:
@@ -37,7 +52,11 @@ class Instance:
         self._watch.start()
 
     def _note_end(self) -> None:
+        """The other processes of an instance end with its first one, unless they have got TERM too."""
         self._process.wait()
+        while self._host.term_all and self.life.terminated != NEVER and processes_of(self._process.pid):
+            time.sleep(0.05)
+        self.signal(signal.SIGKILL)
         self.life.ended = time.time()
 
     @property
@@ -60,7 +79,7 @@ class Instance:
     def await_ready(self) -> bool:
         """Returns whether the instance has started, or else has ended."""
         while self.runs:
-            if self.ask("GET " + self._host.ready_path) not in (0, http.client.SERVICE_UNAVAILABLE):
+            if not self._host.ready_path or self.ask("GET " + self._host.ready_path) not in (0, http.client.SERVICE_UNAVAILABLE):
                 self.life.ready = time.time()
                 return True
             if time.time() - self.life.started > PATIENCE_SECONDS:
@@ -70,15 +89,18 @@ class Instance:
 
     def signal(self, number: signal.Signals) -> None:
         """Sends a signal to all processes of the instance."""
-        if self.runs:
+        for process in processes_of(self._process.pid) if self.runs else []:
             with contextlib.suppress(ProcessLookupError):
-                os.killpg(self._process.pid, number)
+                os.kill(process, number)
 
     def terminate(self) -> None:
         """Stops the instance as a deployment does: TERM, and KILL after the grace period."""
         self.gets_requests = False
         self.life.terminated = time.time()
-        self._process.terminate()
+        if self._host.term_all:
+            self.signal(signal.SIGTERM)
+        else:
+            self._process.terminate()
         self._watch.join(self._host.grace_seconds)
         self.kill()
 

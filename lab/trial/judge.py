@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 
 from facts import RECOVERY_SECONDS, Facts, of, recovery, touches
-from record import NEVER, Span, Work
+from record import NEVER, Line, Span, Work
 
 # A call up to this long before a scheduled time belongs to it: see docs/reference/job-schedules.md.
 EARLY_SECONDS = 5
@@ -23,7 +23,7 @@ STOP_SECONDS = 2
 # Work that begins this soon after TERM was granted before the instance knew of its shutdown.
 SIGNAL_SECONDS = 1
 
-WARNING = re.compile(r"\b(WARN|WARNING|ERROR|SEVERE|FATAL|PANIC)\b")
+WARNING = r"\b(WARN|WARNING|ERROR|SEVERE|FATAL|PANIC)\b"
 
 
 def one_holder(facts: Facts) -> Iterator[str]:
@@ -128,7 +128,7 @@ def other_work_goes_on(facts: Facts) -> Iterator[str]:
         covered = max(life.ready, record.begin)
         for span in sorted([*excuses, *own_jobs, *ticks, Span("end", "", end)], key=lambda span: span.begin):
             gap = facts.clock.between(covered, min(span.begin, end))
-            if gap > host.tick_seconds + LATE_SECONDS:
+            if host.tick_seconds and gap > host.tick_seconds + LATE_SECONDS:
                 yield f"{facts.at(covered)}, the frequent job of {life.name} stopped for {gap:.1f} s"
             covered = max(covered, span.end)
             if covered >= end:
@@ -192,13 +192,18 @@ def causes_are_logged(facts: Facts) -> Iterator[str]:
                 yield f"the job scheduled {facts.at(scheduled)} did not start, and no log says why"
 
 
+def is_warning(facts: Facts, line: Line) -> bool:
+    own = facts.host.warning_pattern if line.source in facts.lives else ""
+    return bool(re.search(own or WARNING, line.text)) and not re.search(facts.host.foreign_pattern, line.text)
+
+
 def quiet_is_silent(facts: Facts) -> Iterator[str]:
     record, host = facts.record, facts.host
     starved = facts.with_recovery(facts.starved)
     disturbances = facts.with_recovery(facts.outages + facts.pauses + facts.crashes) + starved
     for quiet in facts.spans("quiet"):
         for line in record.lines:
-            if quiet.overlaps(line.time, line.time) and WARNING.search(line.text) and not re.search(host.foreign_pattern, line.text):
+            if quiet.overlaps(line.time, line.time) and is_warning(facts, line):
                 if not touches(starved, line.time, line.time):
                     yield f"{facts.at(line.time)}, {line.source} logged: {line.text[:300]}"
         for check in record.checks:

@@ -7,12 +7,14 @@ import json
 import os
 import re
 import secrets
+import subprocess
 import time
 from abc import ABC, abstractmethod
 from datetime import datetime
 from pathlib import Path
 
 from database import Database
+from host import Host
 from tools import Proxies, Tools, free_port, run
 
 # A server follows its access file within this time.
@@ -27,8 +29,8 @@ class Store(ABC):
     is_database: bool
     needs_deployment_for_password: bool
 
-    def __init__(self, tools: Tools, folder: Path, database: Database, proxies: Proxies) -> None:
-        self.tools, self.folder, self.database, self.proxies = tools, folder, database, proxies
+    def __init__(self, host: Host, tools: Tools, folder: Path, database: Database, proxies: Proxies) -> None:
+        self.host, self.tools, self.folder, self.database, self.proxies = host, tools, folder, database, proxies
 
     def await_grant(self) -> None:
         run(self.tools.claviger, "run", "--connect-timeout", "2m", "trial", "--", "true", variables=self.administrator())
@@ -117,22 +119,21 @@ class OwnDatabase(Store):
         """The trial closes the database."""
 
 
-class Cluster(Store):
-    """The locks are on three nodes, which lab/cluster runs. The application has an identity there."""
+class Servers(Store):
+    """The locks are on servers, where the application has an identity. A host with `http` gets their HTTP ports."""
 
     is_database = False
     needs_deployment_for_password = False
-    NODES = "abc"
 
-    def start(self) -> None:
-        self._ports = [free_port() for _ in range(2 * len(self.NODES))]
+    def _prepare(self, servers: int) -> None:
+        self._text_ports = [free_port() for _ in range(servers)]
+        self._http_ports = [free_port() for _ in range(servers if self.host.http else 0)]
+        self._proxied = [self.proxies.open(port) for port in self._http_ports or self._text_ports]
         self._password = secrets.token_hex(16)
         self._write("password", self._password)
         self._write("wrong-password", secrets.token_hex(16))
         self._write("shared-password", secrets.token_hex(16))
         self._allow(self._password)
-        self._command("start", len(self.NODES))
-        self._proxied = [self.proxies.open(port) for port in self._ports[::2]]
 
     def _write(self, name: str, text: str) -> None:
         draft = self.folder / "draft"
@@ -144,34 +145,109 @@ class Cluster(Store):
         hashes = ["sha256:" + hashlib.sha256(password.encode()).hexdigest() for password in passwords]
         self._write("access.yaml", json.dumps({"app": {"passwords": hashes, "allow": {"*": ["lock", "write"]}}}))
 
-    def _command(self, *words: object) -> None:
-        variables = {
-            "DIST": str(self.tools.distribution),
-            "CLUSTER_FOLDER": str(self.folder / "cluster"),
-            "CLUSTER_PORTS": " ".join(map(str, self._ports)),
+    def _server_variables(self) -> dict[str, str]:
+        return {
             "CLAVIGER_ACCESS_FILE": str(self.folder / "access.yaml"),
             "CLAVIGER_PASSWORD_FILE": str(self.folder / "shared-password"),
             "CLAVIGER_JAVA_OPTS": "-XX:TieredStopAtLevel=1",
         }
-        run("lab/cluster", *words, variables=variables)
 
-    @staticmethod
-    def _url(ports: list[int]) -> str:
-        return "claviger://" + ",".join(f"127.0.0.1:{port}" for port in ports)
+    def _url(self, http: bool, ports: list[int], password: str) -> str:
+        addresses = ",".join(f"127.0.0.1:{port}" for port in ports)
+        return f"{'http' if http else 'claviger'}://{addresses}?password-file={self.folder / password}"
 
     def variables(self, wrong_password: bool) -> dict[str, str]:
-        url = f"{self._url(self._proxied)}?password-file={self.folder / ('wrong-password' if wrong_password else 'password')}"
+        url = self._url(self.host.http, self._proxied, "wrong-password" if wrong_password else "password")
         return {"DATABASE_PORT": str(self.database.port), "DATABASE_PASSWORD": self.database.password, "LOCKS_URL": url}
 
     def administrator(self) -> dict[str, str]:
-        return {"CLAVIGER_URL": self._url(self._ports[::2]), "CLAVIGER_PASSWORD_FILE": str(self.folder / "shared-password")}
-
-    def logs(self) -> dict[str, Path]:
-        return {f"node-{node}": self.folder / f"cluster/{node}.log" for node in self.NODES}
+        return {"CLAVIGER_URL": self._url(False, self._text_ports, "shared-password")}
 
     def stop(self) -> None:
         self.crash()
         self.proxies.call("refuse")
+
+    def change_password(self) -> None:
+        old, self._password = self._password, secrets.token_hex(16)
+        self._allow(old, self._password)
+        time.sleep(ACCESS_FILE_SECONDS)
+        self._write("password", self._password)
+        self._allow(self._password)
+        time.sleep(ACCESS_FILE_SECONDS)
+
+
+class TlsServer(Servers):
+    """The locks are on one server, with the certificates of `claviger certs init`."""
+
+    _process: subprocess.Popen[bytes] | None = None
+
+    def start(self) -> None:
+        self._prepare(1)
+        run(self.tools.claviger, "certs", "init", "--dir", self.folder / "certs", "127.0.0.1")
+        self.resume()
+
+    def _url(self, http: bool, ports: list[int], password: str) -> str:
+        return super()._url(http, ports, password).replace("http:", "https:", 1) + f"&ca={self.folder / 'certs/ca.pem'}"
+
+    def logs(self) -> dict[str, Path]:
+        return {"server": self.folder / "server.log"}
+
+    def crash(self) -> None:
+        if self._process:
+            self._process.kill()
+            self._process.wait()
+
+    def resume(self) -> float:
+        options = {
+            "data-dir": self.folder / "data",
+            "tls-cert": self.folder / "certs/server.pem",
+            "tls-key": self.folder / "certs/server-key.pem",
+            "text-port": self._text_ports[0],
+            "http-port": self._http_ports[0] if self._http_ports else "off",
+            "grpc-port": "off",
+            "ipc-socket": "off",
+        }
+        command = [str(self.tools.claviger), "serve", *(f"--{name}={value}" for name, value in options.items())]
+        with self.logs()["server"].open("ab") as log:
+            variables = {**os.environ, **self._server_variables()}
+            self._process = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.proxies.call("heal")
+        self.await_grant()
+        return time.time()
+
+    def change_leader(self) -> None:
+        """The only server is its own successor."""
+        self.crash()
+        self.resume()
+
+    def repair(self) -> None:
+        """One server has no redundancy."""
+
+    def close(self) -> None:
+        self.crash()
+
+
+class Cluster(Servers):
+    """The locks are on three nodes, which lab/cluster runs."""
+
+    NODES = "abc"
+
+    def start(self) -> None:
+        self._prepare(len(self.NODES))
+        self._node_ports = [free_port() for _ in self.NODES]
+        self._command("start", len(self.NODES))
+
+    def _command(self, *words: object) -> None:
+        variables = {
+            "DIST": str(self.tools.distribution),
+            "CLUSTER_FOLDER": str(self.folder / "cluster"),
+            "CLUSTER_PORTS": " ".join(f"{text} {node}" for text, node in zip(self._text_ports, self._node_ports)),
+            "CLUSTER_HTTP_PORTS": " ".join(map(str, self._http_ports)),
+        }
+        run("lab/cluster", *words, variables={**variables, **self._server_variables()})
+
+    def logs(self) -> dict[str, Path]:
+        return {f"node-{node}": self.folder / f"cluster/{node}.log" for node in self.NODES}
 
     def crash(self) -> None:
         self._command("kill", *self.NODES)
@@ -192,14 +268,6 @@ class Cluster(Store):
     def repair(self) -> None:
         self._command("resume")
 
-    def change_password(self) -> None:
-        old, self._password = self._password, secrets.token_hex(16)
-        self._allow(old, self._password)
-        time.sleep(ACCESS_FILE_SECONDS)
-        self._write("password", self._password)
-        self._allow(self._password)
-        time.sleep(ACCESS_FILE_SECONDS)
-
     def close(self) -> None:
         if (self.folder / "cluster/nodes").exists():
             for name, log in self.logs().items():
@@ -208,4 +276,4 @@ class Cluster(Store):
             self._command("stop")
 
 
-STORES: dict[str, type[Store]] = {"postgresql": OwnDatabase, "cluster": Cluster}
+STORES: dict[str, type[Store]] = {"postgresql": OwnDatabase, "server": TlsServer, "cluster": Cluster}

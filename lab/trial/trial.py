@@ -37,7 +37,7 @@ class Trial:
         self._database.start()
         for schema in host.schemas:
             self._database.sql((ROOT / schema).read_text())
-        self.store = STORES[store](tools, folder, self._database, self.proxies)
+        self.store = STORES[store](host, tools, folder, self._database, self.proxies)
         cleanup.callback(self.store.close)
         self.store.start()
         probe = start_probe(folder / "probe")
@@ -82,7 +82,8 @@ class Trial:
 
     def launch(self, wrong_password: bool = False) -> Instance:
         name = f"{self.host.name}-{len(self.record.lives) + 1}"
-        variables = {**self.store.variables(wrong_password), "BUILD": str(self._build), "LEDGER": str(self._folder / "ledger")}
+        paths = {"BUILD": self._build, "DIST": self.store.tools.distribution, "FOLDER": self._folder, "LEDGER": self._folder / "ledger"}
+        variables = {**self.store.variables(wrong_password), **{name: str(path) for name, path in paths.items()}}
         instance = Instance(self.host, name, variables, self._folder / f"{name}.log")
         self._cleanup.callback(instance.kill)
         instance.life.wrong_password = wrong_password
