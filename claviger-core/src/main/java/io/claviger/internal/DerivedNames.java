@@ -41,6 +41,16 @@ public final class DerivedNames {
         return onceRecord(name, " ");
     }
 
+    /** Returns the key of the record of a job's last start. Its last part is two spaces; see {@link #onceSummary}. */
+    public static String onceStart(String name) {
+        return onceRecord(name, "  ");
+    }
+
+    /** Returns the key of the record that mutes a job. Its last part is three spaces; see {@link #onceSummary}. */
+    public static String onceMute(String name) {
+        return onceRecord(name, "   ");
+    }
+
     /** Returns the name and the key of the job that a record belongs to; empty for any other record. */
     public static Optional<Parts> ofOnceRecord(String recordKey) {
         return recordKey.startsWith(ONCE_PREFIX)

@@ -5,6 +5,7 @@ import io.claviger.internal.FormFields;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,10 +14,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the newest run and the last success of one job in its records. Not thread-safe.
+ * Finds the newest run, the last success and the last start of one job in its records, and judges the job. Not thread-safe.
  *
  * <p>The job's <i>summary</i> is a record with a copy of these two, which outlasts the runs. It may lag behind them:
  * its write may fail, and clients of 0.1.0 do not know it. So the record of a run overrules its copy.
+ *
+ * <p>The {@link StartRecord} counts where no run says more: for a job without runs, for a start that has failed, and for
+ * a new schedule. Clients of 0.2.0 do not write it, so it may be far older than the runs.
  *
  * <p>Internal; may change in any release.
  */
@@ -38,6 +42,11 @@ public final class JobHistory {
     private final Comparator<RunRecord> order;
     private Optional<RunRecord> newest = Optional.empty();
     private Optional<RunRecord> success = Optional.empty();
+    private Optional<StartRecord> start = Optional.empty();
+    private Optional<Instant> mutedUntil = Optional.empty();
+
+    /** Whether the key of the last start has a run. */
+    private boolean startHasRun;
 
     /** The key of the last success in the summary. Earlier periods change nothing, so they are not parsed. */
     private String summarized = "";
@@ -65,19 +74,50 @@ public final class JobHistory {
     void add(Entry record) {
         if (record.key().equals(summaryKey)) {
             addSummary(record.value());
-        } else if (owns(record.key()) && matters(record)) {
-            RunRecord.of(record).ifPresent(this::addStored);
+        } else if (record.key().equals(DerivedNames.onceStart(name))) {
+            start = StartRecord.of(record.value());
+            startHasRun =
+                    lastRuns.stream().anyMatch(run -> isKeyOfStart(run.run().key()));
+        } else if (record.key().equals(DerivedNames.onceMute(name))) {
+            mutedUntil = MuteRecord.of(record.value()).map(MuteRecord::until).filter(now::isBefore);
+        } else if (owns(record.key())) {
+            addRunRecord(record, record.key().substring(prefix.length()));
         }
     }
 
-    private boolean matters(Entry record) {
-        String key = record.key().substring(prefix.length());
-        if (newest.isPresent() && newest.get().run().key().equals(key)) {
-            return true;
+    private void addRunRecord(Entry record, String key) {
+        boolean isNewest = newest.isPresent() && newest.get().run().key().equals(key);
+        boolean lasts = record.timeLeft().isEmpty();
+        boolean isRecent = key.length() != summarized.length() || key.compareTo(summarized) > 0;
+        Optional<Occurrence> byHand = lasts && isRecent && !isNewest ? occurrenceOf(key) : Optional.empty();
+        if (isNewest || isKeyOfStart(key) || byHand.isPresent() || (lasts ? withAllRuns : isRecent)) {
+            RunRecord.of(record).ifPresent(run -> {
+                startHasRun |= isKeyOfStart(key);
+                addStored(run.in(run.occurrence().or(() -> byHand)));
+            });
         }
-        return record.timeLeft().isEmpty()
-                ? withAllRuns
-                : key.length() != summarized.length() || key.compareTo(summarized) > 0;
+    }
+
+    private boolean isKeyOfStart(String key) {
+        return start.isPresent() && start.get().occurrence().key().equals(key);
+    }
+
+    /** A caller can make the run of a scheduled time or a period by naming its key. That record has no occurrence. */
+    private Optional<Occurrence> occurrenceOf(String key) {
+        if (isKeyOfStart(key)) {
+            return start.map(StartRecord::occurrence);
+        }
+        Optional<Occurrence> known = newest.flatMap(RunRecord::occurrence).or(() -> start.map(StartRecord::occurrence));
+        return known.flatMap(own -> own.withKey(key, longestGap(own)))
+                .filter(found -> !found.start().isAfter(now));
+    }
+
+    private Duration longestGap(Occurrence known) {
+        return lastRuns.stream()
+                .flatMap(run -> run.occurrence().stream())
+                .filter(own -> own.schedule().equals(known.schedule()))
+                .map(own -> Duration.between(own.start(), own.next()))
+                .reduce(Duration.between(known.start(), known.next()), Occurrence::max);
     }
 
     private void addSummary(Value value) {
@@ -98,7 +138,7 @@ public final class JobHistory {
     private Optional<RunRecord> copy(FormFields fields, String field) {
         return fields.optional(field)
                 .flatMap(text -> RunRecord.of(
-                        new DerivedNames.Parts(name, fields.text(field + KEY)),
+                        new DerivedNames.Parts(name, StoredFields.longText(fields, field + KEY)),
                         text.getBytes(StandardCharsets.UTF_8),
                         false));
     }
@@ -107,7 +147,7 @@ public final class JobHistory {
     private void addStored(RunRecord stored) {
         Optional<Occurrence> occurrence =
                 newest.filter(stored::hasKeyOf).flatMap(RunRecord::occurrence).or(stored::occurrence);
-        addRun(new RunRecord(stored.run(), occurrence, stored.maxAttempts(), stored.deadline(), stored.watched()));
+        addRun(stored.in(occurrence));
     }
 
     void addRun(RunRecord record) {
@@ -147,10 +187,16 @@ public final class JobHistory {
         return Value.text(fields.encoded());
     }
 
+    /** Returns whether the job has a run or a start. */
+    boolean isKnown() {
+        return newest.isPresent() || start.isPresent();
+    }
+
     /** Returns whether a check without names covers the job. */
     public boolean isWatched() {
         return newest.filter(record -> record.watched() && record.occurrence().isPresent())
-                .isPresent();
+                        .isPresent()
+                || laterStart().isPresent();
     }
 
     /** Returns the newest run if it has not reported its end. */
@@ -172,18 +218,92 @@ public final class JobHistory {
 
     /** Like {@link #status}, but a job that is not watched is never overdue. */
     public JobStatus watchedStatus() {
-        return isWatched() ? status() : new JobStatus(newest.orElseThrow(), success, Optional.empty(), false);
+        return isWatched() ? status() : new JobStatus(findings(false), Optional.empty());
     }
 
-    /** Returns the state of a job that has a run. */
+    /** Returns the state of a job that has a run or a start. */
     public JobStatus status() {
-        RunRecord last = newest.orElseThrow();
-        Optional<Instant> overdue = last.occurrence()
-                .filter(own -> !now.isBefore(own.due()))
-                .map(Occurrence::expected)
-                .or(() -> last.deadline().filter(end -> unfinished().isPresent() && now.isAfter(end)));
-        boolean keepsFailing = lastRuns.size() == FAILING_RUNS
-                && lastRuns.stream().noneMatch(record -> record.run().state() == JobRun.State.SUCCEEDED);
-        return new JobStatus(last, success, overdue, keepsFailing);
+        JobStatus.Findings found =
+                findings(lastRuns.size() == FAILING_RUNS && lastRuns.stream().noneMatch(JobHistory::hasSucceeded));
+        Optional<Instant> overdue = openStart()
+                .filter(open -> open.error().isEmpty() && setsSchedule(open) && !now.isBefore(open.runDue()))
+                .map(open -> open.occurrence().isScheduled() ? open.occurrence().start() : open.runDue())
+                .or(() -> found.expectation()
+                        .filter(own -> !now.isBefore(own.due()))
+                        .map(Occurrence::expected))
+                .or(() -> found.last().deadline().filter(end -> unfinished().isPresent() && now.isAfter(end)));
+        return new JobStatus(found, overdue);
+    }
+
+    private JobStatus.Findings findings(boolean keepsFailing) {
+        RunRecord last = newest.orElseGet(() -> start.orElseThrow().asRun(name));
+        Optional<StartRecord> open = openStart();
+        Optional<StartRecord> failed = open.filter(own -> own.error().isPresent());
+        Optional<StartRecord> ofNewestKey = laterStart()
+                .or(() -> start.filter(own -> isKeyOfStart(last.run().key())));
+        JobStatus.State state;
+        if (failed.isPresent()) {
+            state = JobStatus.State.FAILED;
+        } else if (newest.isEmpty()) {
+            state = open.isPresent() ? JobStatus.State.RUNNING : JobStatus.State.OK;
+        } else {
+            state = switch (last.run().state()) {
+                case SUCCEEDED -> JobStatus.State.OK;
+                case RUNNING -> keepsFailing ? JobStatus.State.FAILED : JobStatus.State.RUNNING;
+                case FAILED, ABANDONED -> JobStatus.State.FAILED;
+            };
+        }
+        return new JobStatus.Findings(
+                last,
+                success,
+                failed.or(() -> laterStart().filter(this::setsSchedule))
+                        .map(StartRecord::occurrence)
+                        .or(last::occurrence),
+                state,
+                isFirstFailure(failed),
+                open.map(JobHistory::shown),
+                ofNewestKey.filter(own -> own.error().isPresent()).map(JobHistory::shown),
+                ofNewestKey.flatMap(StartRecord::idle),
+                mutedUntil);
+    }
+
+    /** Returns the last start, unless a periodic run has begun after it. A start from the future is the oldest. */
+    private Optional<StartRecord> laterStart() {
+        return start.filter(own -> newest.filter(run -> run.occurrence().isPresent())
+                .filter(run -> order.compare(own.asRun(name), run) <= 0)
+                .isEmpty());
+    }
+
+    private Optional<StartRecord> openStart() {
+        return laterStart().filter(own -> !own.declared() && !startHasRun);
+    }
+
+    /** The newest schedule replaces earlier ones. With the same schedule, only a run ends the state overdue. */
+    private boolean setsSchedule(StartRecord later) {
+        return newest.flatMap(RunRecord::occurrence)
+                .map(later.occurrence()::contradicts)
+                .orElse(true);
+    }
+
+    private boolean isFirstFailure(Optional<StartRecord> failedStart) {
+        if (failedStart.isPresent()) {
+            // Earlier starts that have failed leave no run, so the previous occurrence must have succeeded.
+            Instant scheduled = failedStart.get().occurrence().start();
+            return success.flatMap(RunRecord::occurrence)
+                    .filter(own -> !own.next().isBefore(scheduled))
+                    .isPresent();
+        }
+        return lastRuns.stream()
+                        .filter(run -> success.isEmpty() || order.compare(run, success.get()) > 0)
+                        .count()
+                == 1;
+    }
+
+    private static boolean hasSucceeded(RunRecord record) {
+        return record.run().state() == JobRun.State.SUCCEEDED;
+    }
+
+    private static JobStatus.Start shown(StartRecord start) {
+        return new JobStatus.Start(start.host(), start.time(), start.error(), start.status());
     }
 }

@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  * @param key the key of the run, such as a version or a day
  * @param state the state of the last attempt
  * @param attempts the number of attempts so far
- * @param host the host of the last attempt
+ * @param host the host of the last attempt, cut after 255 characters
  * @param token the fencing token of the last attempt; 0 on a table that is used without tokens
  * @param started the start of the last attempt, by the clock of its host
  * @param duration the length of the last attempt; empty if it has not reported its end
@@ -79,12 +79,20 @@ public record JobRun(
                 parts.part(),
                 State.valueOf(fields.text("state").toUpperCase(Locale.ROOT)),
                 attempts,
-                fields.text("host"),
+                StoredFields.text(fields, "host"),
                 fields.number("token"),
-                Instant.ofEpochMilli(fields.number("started_ms")),
-                fields.optional("duration_ms").map(Long::parseLong).map(Duration::ofMillis),
+                StoredFields.nearestTime(fields.number("started_ms")),
+                fields.optional("duration_ms").map(StoredFields::nearestDuration),
                 fields.optional("status").stream().mapToInt(Integer::parseInt).findFirst(),
-                fields.optional("result").map(Base64.getUrlDecoder()::decode).map(Value::bytes));
+                fields.optional("result").map(JobRun::result));
+    }
+
+    private static Value result(String encoded) {
+        byte[] bytes = Base64.getUrlDecoder().decode(encoded);
+        if (bytes.length > Once.MAX_RESULT_BYTES) {
+            throw new IllegalArgumentException("no client keeps such a long result");
+        }
+        return Value.bytes(bytes);
     }
 
     /** Returns this run as it is if no holder of its lock has its token: abandoned if it was running. */

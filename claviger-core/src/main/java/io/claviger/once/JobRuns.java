@@ -6,6 +6,8 @@ import io.claviger.RejectedException;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
+import io.claviger.kv.PutOptions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -88,11 +90,33 @@ public final class JobRuns {
         return jobs.stream().sorted(JobStatus.TROUBLED_FIRST).toList();
     }
 
-    /** Returns the state of one job, whether it is periodic or not; empty if it has no run. */
+    /** Returns the state of one job, whether it is periodic or not; empty if it has neither a run nor a start. */
     public Optional<JobStatus> check(String name, Instant now) {
         JobHistory job = new JobHistory(name, now, true);
         recordsOf(name).forEach(job::add);
-        return job.newest().map(run -> status(job));
+        return job.isKnown() ? Optional.of(status(job)) : Optional.empty();
+    }
+
+    /**
+     * Mutes a job for a pause (SPEC O22): until the time has passed, it {@linkplain JobStatus#needsAttention needs no
+     * attention}, whatever its state. The job can still run, and keeps its history. A later call replaces the time.
+     *
+     * @param time zero ends the mute
+     * @param now the current time
+     * @return false if the job has neither a run nor a start; nothing was changed
+     * @throws IllegalArgumentException if the time is negative, or above {@link PutOptions#MAX_TIME_TO_LIVE}
+     */
+    public boolean mute(String name, Duration time, Instant now) {
+        PutOptions expiry = time.isZero() ? PutOptions.DEFAULT : PutOptions.timeToLive(time);
+        if (check(name, now).isEmpty()) {
+            return false;
+        }
+        if (time.isZero()) {
+            client.keyValues().delete(DerivedNames.onceMute(name));
+        } else {
+            client.keyValues().put(DerivedNames.onceMute(name), new MuteRecord(now.plus(time)).encoded(), expiry);
+        }
+        return true;
     }
 
     private JobStatus status(JobHistory job) {
@@ -174,7 +198,12 @@ public final class JobRuns {
         if (run.state() != JobRun.State.RUNNING) {
             return false;
         }
-        List<Holder> holders = client.holders(run.name());
+        List<Holder> holders;
+        try {
+            holders = client.holders(run.name());
+        } catch (IllegalArgumentException noLockHasThisName) {
+            return false;
+        }
         return run.token() == 0
                 ? !holders.isEmpty()
                 : holders.stream().anyMatch(holder -> holder.token().value() == run.token());

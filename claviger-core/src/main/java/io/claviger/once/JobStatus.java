@@ -3,26 +3,37 @@ package io.claviger.once;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The answer to whether a job has run when it should (SPEC O11), from {@link JobRuns#check}. Immutable. */
+/**
+ * The answer to whether a job has run when it should (SPEC O11), from {@link JobRuns#check}. Immutable.
+ *
+ * <p>Its texts come from records that any client of the job can write. They have limited lengths, but any characters.
+ */
 public final class JobStatus {
-    /** Puts overdue jobs first, then failed ones, and otherwise sorts by name. */
+    /** Puts overdue jobs first, then failed ones, and otherwise sorts by name. Muted jobs count as healthy. */
     public static final Comparator<JobStatus> TROUBLED_FIRST = Comparator.comparing(
-                    (JobStatus job) -> job.isHealthy() ? State.OK : job.state())
+                    (JobStatus job) -> job.needsAttention() ? job.state() : State.OK)
             .thenComparing(JobStatus::name);
 
-    /** The state of a job, which its newest run decides. */
+    /** A job is frequent if its next scheduled time or period follows within this time: one hour. */
+    public static final Duration FREQUENT_GAP = Duration.ofHours(1);
+
+    /** The state of a job, which its newest run or start decides. */
     public enum State {
         /** A later run was due, or the attempt still runs after its time limit. */
         OVERDUE,
-        /** The run has failed or was abandoned, and no attempt is running. Or it runs, but the two before it have failed. */
+        /**
+         * The job could not start. Or the run has failed or was abandoned, and no attempt is running. Or it runs, but
+         * the two before it have failed.
+         */
         FAILED,
-        /** An attempt holds the lock. */
+        /** An attempt holds the lock, or the job's first start waits for it. */
         RUNNING,
-        /** The run has succeeded, and the next one is not due. */
+        /** The run has succeeded, or the job awaits its first scheduled time. The next run is not due. */
         OK;
 
         /** Returns the name in lower case. */
@@ -31,16 +42,58 @@ public final class JobStatus {
         }
     }
 
-    private final RunRecord last;
-    private final Optional<RunRecord> success;
-    private final Optional<Instant> overdueSince;
-    private final boolean keepsFailing;
+    /**
+     * The starts since the last scheduled time that were far from it, and did nothing. They change no state.
+     *
+     * @param count the number of such starts on all hosts
+     * @param host the host of the last one
+     * @param last the time of the last one
+     */
+    public record IdleStarts(int count, String host, Instant last) {}
 
-    JobStatus(RunRecord last, Optional<RunRecord> success, Optional<Instant> overdueSince, boolean keepsFailing) {
-        this.last = last;
-        this.success = success;
+    /**
+     * A start that has not become a run.
+     *
+     * @param host its host
+     * @param time its time, by the clock of that host
+     * @param error why it could not run; empty if it has not got the lock
+     * @param exitStatus the exit status of a command that could not start
+     */
+    public record Start(String host, Instant time, Optional<String> error, OptionalInt exitStatus) {
+        /** Returns a sentence about a start that has failed. */
+        public Optional<String> failure() {
+            return error.map(why -> (exitStatus.isPresent() ? "the command" : "the job") + " could not start on " + host
+                    + ": " + why + (exitStatus.isPresent() ? " (" + exitStatus.getAsInt() + ")" : ""));
+        }
+    }
+
+    /**
+     * The findings of a {@link JobHistory}.
+     *
+     * @param last the newest run, or a run without attempts
+     * @param expectation the occurrence that says when the next run is due
+     * @param state the state unless the job is overdue
+     * @param firstFailure whether no other run or start has failed since the last success
+     */
+    record Findings(
+            RunRecord last,
+            Optional<RunRecord> success,
+            Optional<Occurrence> expectation,
+            State state,
+            boolean firstFailure,
+            Optional<Start> openStart,
+            Optional<Start> failedStart,
+            Optional<IdleStarts> idleStarts,
+            Optional<Instant> mutedUntil) {}
+
+    private final Findings found;
+    private final RunRecord last;
+    private final Optional<Instant> overdueSince;
+
+    JobStatus(Findings found, Optional<Instant> overdueSince) {
+        this.found = found;
+        this.last = found.last();
         this.overdueSince = overdueSince;
-        this.keepsFailing = keepsFailing;
     }
 
     /** Returns the name of the job. */
@@ -48,31 +101,104 @@ public final class JobStatus {
         return last.run().name();
     }
 
-    /** Returns the state. A job that has failed and is overdue too counts as overdue. */
+    /** Returns the state, also of a muted job. A job that has failed and is overdue too counts as overdue. */
     public State state() {
-        if (overdueSince.isPresent()) {
-            return State.OVERDUE;
-        }
-        return switch (last.run().state()) {
-            case SUCCEEDED -> State.OK;
-            case RUNNING -> keepsFailing ? State.FAILED : State.RUNNING;
-            case FAILED, ABANDONED -> State.FAILED;
-        };
+        return overdueSince.isPresent() ? State.OVERDUE : found.state();
     }
 
-    /** Returns whether the job is neither overdue nor failed. */
+    /** Returns whether the job is neither overdue nor failed. For an alert, use {@link #needsAttention}. */
     public boolean isHealthy() {
         return state() == State.OK || state() == State.RUNNING;
     }
 
-    /** Returns the newest run, without its result. */
+    /** Returns whether the job is overdue or has failed, and is not muted. */
+    public boolean needsAttention() {
+        return !isHealthy() && mutedUntil().isEmpty();
+    }
+
+    /**
+     * Returns whether the job {@linkplain #needsAttention needs attention} for more than one failed run of a
+     * {@linkplain #FREQUENT_GAP frequent} job. Such a failure is only a warning, because the next run replaces it soon.
+     */
+    public boolean isCritical() {
+        boolean frequent = occurrence()
+                .filter(own -> Duration.between(own.start(), own.next()).compareTo(FREQUENT_GAP) <= 0)
+                .isPresent();
+        return needsAttention() && !(state() == State.FAILED && frequent && found.firstFailure());
+    }
+
+    /** Returns the end of the job's {@linkplain JobRuns#mute mute}; empty if it is not muted. */
+    public Optional<Instant> mutedUntil() {
+        return found.mutedUntil();
+    }
+
+    /** Returns whether the job has a run. Otherwise it is known only from a start, or from its schedule. */
+    public boolean hasRun() {
+        return last.run().attempts() > 0;
+    }
+
+    /**
+     * Returns the newest run, without its result. Unless the job {@linkplain #hasRun has a run}, this is its last start
+     * as a run with 0 attempts: failed if it could not start, and otherwise abandoned.
+     */
     public JobRun lastRun() {
         return last.run();
     }
 
-    /** Returns the occurrence of the newest run, with a retention of zero; empty if the job is not periodic. */
+    /** Returns the last start if it is newer than all runs: it has failed, or has not got the lock. */
+    public Optional<Start> openStart() {
+        return found.openStart();
+    }
+
+    /** Returns the start for the newest key that has failed on a host, even if another host has run the job. */
+    public Optional<Start> failedStart() {
+        return found.failedStart();
+    }
+
+    /** Returns the starts that did not fit the schedule, and did nothing. */
+    public Optional<IdleStarts> idleStarts() {
+        return found.idleStarts();
+    }
+
+    /** Returns a sentence that says why the newest start or run has failed, also of an overdue or muted job. */
+    public Optional<String> failure() {
+        return openStart()
+                .flatMap(Start::failure)
+                .or(() -> found.state() == State.FAILED ? Optional.of(failureOfRun()) : Optional.empty());
+    }
+
+    private String failureOfRun() {
+        JobRun run = last.run();
+        if (run.state() == JobRun.State.RUNNING) {
+            return "the two previous runs failed";
+        }
+        int allowed = maxAttempts().orElse(run.attempts());
+        String count = (maxAttempts().isPresent() ? run.attempts() + " of " : "")
+                + allowed
+                + (allowed == 1 ? " attempt" : " attempts");
+        String how = run.state() == JobRun.State.ABANDONED
+                ? ", which lost its lock"
+                : run.exitStatus().isPresent()
+                        ? ", with status " + run.exitStatus().getAsInt()
+                        : "";
+        return count + " failed; the last one on " + run.host() + how;
+    }
+
+    /**
+     * Returns the occurrence that says when the next run is due: that of the newest run, or of a newer start that has
+     * failed or has another schedule. Its retention is zero. Empty if the job is not periodic.
+     */
     public Optional<Occurrence> occurrence() {
-        return last.occurrence();
+        return found.expectation();
+    }
+
+    /** Returns the job's period, or each of its cron expressions; none if only the caller's scheduler knows them. */
+    public List<String> schedules() {
+        return occurrence()
+                .map(Occurrence::schedule)
+                .filter(text -> !text.isEmpty())
+                .map(text -> List.of(text.split("; ", -1)))
+                .orElse(List.of());
     }
 
     /** Returns the number of attempts that the host of the newest run has allowed, if it has recorded that. */
@@ -82,14 +208,14 @@ public final class JobStatus {
 
     /** Returns the end of the last successful run. */
     public Optional<Instant> lastSuccess() {
-        return success.map(RunRecord::end);
+        return found.success().map(RunRecord::end);
     }
 
     /** Returns the length of the last attempt or, if that has not reported its end, of the last success. */
     public Optional<Duration> lastDuration() {
         return last.run()
                 .duration()
-                .or(() -> success.flatMap(record -> record.run().duration()));
+                .or(() -> found.success().flatMap(record -> record.run().duration()));
     }
 
     /** Returns the time that an overdue job has missed. */
@@ -100,11 +226,11 @@ public final class JobStatus {
     /** Returns this status with a further demand: a healthy job is overdue unless it has succeeded within a time. */
     public JobStatus within(Duration time, Instant now) {
         Instant due = lastSuccess().map(end -> end.plus(time)).orElse(now);
-        return isHealthy() && !due.isAfter(now) ? new JobStatus(last, success, Optional.of(due), keepsFailing) : this;
+        return isHealthy() && !due.isAfter(now) ? new JobStatus(found, Optional.of(due)) : this;
     }
 
     @Override
     public String toString() {
-        return "JobStatus[" + name() + ", " + state().word() + "]";
+        return "JobStatus[" + name() + ", " + state().word() + (mutedUntil().isPresent() ? ", muted]" : "]");
     }
 }

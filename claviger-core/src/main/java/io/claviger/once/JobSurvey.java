@@ -51,7 +51,7 @@ public final class JobSurvey {
     private void closeBefore(String key) {
         while (!open.isEmpty() && !open.getFirst().encloses(key)) {
             JobHistory job = open.pop();
-            if (withAllJobs ? job.newest().isPresent() : job.isWatched()) {
+            if (withAllJobs ? job.isKnown() : job.isWatched()) {
                 found.accept(job);
             }
         }

@@ -4,6 +4,7 @@ import io.claviger.kv.PutOptions;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -28,6 +29,9 @@ public record Occurrence(
         String key, String schedule, String zone, Instant start, Instant next, Instant due, Duration retention) {
     /** How late a scheduled run may start before its job is overdue: 5 minutes, or half of the gap if that is less. */
     public static final Duration MAX_DELAY = Duration.ofMinutes(5);
+
+    /** The longest {@linkplain #withTolerance tolerance}: 366 days. */
+    public static final Duration MAX_TOLERANCE = Duration.ofDays(366);
 
     /** The shortest time for which the record of a scheduled run is kept: 24 hours. */
     public static final Duration MIN_RETENTION = Duration.ofDays(1);
@@ -84,6 +88,29 @@ public record Occurrence(
                 min(max(kept, MIN_RETENTION), PutOptions.MAX_TIME_TO_LIVE));
     }
 
+    /**
+     * Returns this occurrence of a job whose runs may start late, for example under a timer with a random delay. The
+     * job is overdue this long after the next scheduled time, or after the end of the next period.
+     *
+     * @throws IllegalArgumentException unless the tolerance is above 0 and up to {@link #MAX_TOLERANCE}
+     */
+    public Occurrence withTolerance(Duration tolerance) {
+        return new Occurrence(key, schedule, zone, start, next, expected().plus(checked(tolerance)), retention);
+    }
+
+    static Duration checked(Duration tolerance) {
+        if (tolerance.isNegative() || tolerance.isZero() || tolerance.compareTo(MAX_TOLERANCE) > 0) {
+            throw new IllegalArgumentException(
+                    "a tolerance is above 0 and up to " + MAX_TOLERANCE.toDays() + " days, but this is " + tolerance);
+        }
+        return tolerance;
+    }
+
+    /** Returns how late a scheduled run may start. For a period of the calendar, it is zero. */
+    public Duration tolerance() {
+        return max(Duration.ZERO, Duration.between(expected(), due));
+    }
+
     /** Returns whether this is a scheduled time, and not a period of the calendar. */
     public boolean isScheduled() {
         return Arrays.stream(CalendarPeriod.values())
@@ -108,7 +135,50 @@ public record Occurrence(
         if (schedule.isEmpty() || other.schedule.isEmpty()) {
             return isScheduled() != other.isScheduled() || beginsWithin(other) || other.beginsWithin(this);
         }
-        return !schedule.equals(other.schedule) || !hasZone(other.zone);
+        return !storedSchedule().equals(other.storedSchedule()) || !hasZone(other.zone);
+    }
+
+    private String storedSchedule() {
+        return StoredFields.cut(schedule, StoredFields.MAX_LONG_TEXT_LENGTH);
+    }
+
+    /**
+     * Returns the occurrence of the same job that has another key; empty if the key has another form. The schedule is
+     * only a text here, so a scheduled time is taken to be followed by the given gap.
+     */
+    Optional<Occurrence> withKey(String other, Duration gap) {
+        try {
+            if (!isScheduled()) {
+                CalendarPeriod period = CalendarPeriod.parse(schedule);
+                return period.startOf(other)
+                        .map(local -> of(period, local.atZone(zoneOfPeriod(period))))
+                        .map(found ->
+                                new Occurrence(other, schedule, zone, found.start, found.next, found.due, retention))
+                        .filter(found -> isPlausible(found.start));
+            }
+            if (!other.endsWith("Z")) {
+                return Optional.empty();
+            }
+            Instant time = OffsetDateTime.parse(other).toInstant();
+            Instant following = time.plus(gap);
+            return Optional.of(new Occurrence(
+                            other, schedule, zone, time, following, following.plus(tolerance()), retention))
+                    .filter(found -> isPlausible(time) && !found.beginsWithin(this));
+        } catch (DateTimeException foreign) {
+            return Optional.empty();
+        }
+    }
+
+    /** A host may name a zone that Java does not know. The start of this period then tells its offset. */
+    private ZoneId zoneOfPeriod(CalendarPeriod period) {
+        try {
+            return ZoneId.of(zone);
+        } catch (DateTimeException unknown) {
+            long offset = period.startOf(key)
+                    .map(local -> local.toEpochSecond(ZoneOffset.UTC) - start.getEpochSecond())
+                    .orElse(0L);
+            return ZoneOffset.ofTotalSeconds((int) offset);
+        }
     }
 
     private boolean beginsWithin(Occurrence other) {

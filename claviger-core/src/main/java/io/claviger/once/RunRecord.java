@@ -3,6 +3,7 @@ package io.claviger.once;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.FormFields;
 import io.claviger.kv.Entry;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -22,10 +23,7 @@ import java.util.Optional;
 public record RunRecord(
         JobRun run, Optional<Occurrence> occurrence, int maxAttempts, Optional<Instant> deadline, boolean watched) {
     /** A time that is further ahead comes from a wrong clock. */
-    private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofHours(1);
-
-    /** About the year 10,900. Any client can write a record, and sums of its times must not overflow. */
-    private static final long MAX_MILLIS = 1L << 48;
+    static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofHours(1);
 
     /** The zone in which each day ends last. */
     private static final ZoneOffset LAST_ZONE = ZoneOffset.ofHours(-12);
@@ -41,26 +39,19 @@ public record RunRecord(
         try {
             FormFields fields = FormFields.read(value, JobRun.FORMAT);
             JobRun run = JobRun.of(parts, fields);
-            Optional<Occurrence> occurrence = fields.optional("schedule")
-                    .map(schedule -> new Occurrence(
-                            run.key(),
-                            schedule,
-                            fields.text("zone"),
-                            time(fields.text("scheduled_ms")),
-                            time(fields.text("next_ms")),
-                            time(fields.text("due_ms")),
-                            Duration.ZERO));
+            Optional<Occurrence> occurrence =
+                    fields.optional("schedule").map(present -> StoredFields.occurrence(run.key(), fields));
             return Optional.of(new RunRecord(
                                     run,
                                     occurrence.or(() -> expires ? ofKey(run) : Optional.empty()),
                                     fields.optional("max_attempts")
                                             .map(Integer::parseInt)
                                             .orElse(0),
-                                    fields.optional("deadline_ms").map(RunRecord::time),
+                                    fields.optional("deadline_ms").map(StoredFields::time),
                                     !fields.all("watched").contains("false"))
                             .withoutResult())
                     .filter(read -> Occurrence.isPlausible(read.end()));
-        } catch (IllegalArgumentException | ArithmeticException foreign) {
+        } catch (IllegalArgumentException | ArithmeticException | DateTimeException foreign) {
             return Optional.empty();
         }
     }
@@ -84,14 +75,6 @@ public record RunRecord(
             }
         }
         return Optional.empty();
-    }
-
-    private static Instant time(String millis) {
-        long value = Long.parseLong(millis);
-        if (value < -MAX_MILLIS || value > MAX_MILLIS) {
-            throw new IllegalArgumentException("no calendar has this time");
-        }
-        return Instant.ofEpochMilli(value);
     }
 
     /** Returns the order of runs, the oldest first. A run from the future would hide all others, so it comes first. */
@@ -124,6 +107,10 @@ public record RunRecord(
         return new RunRecord(ended, occurrence, maxAttempts, Optional.empty(), watched);
     }
 
+    RunRecord in(Optional<Occurrence> other) {
+        return new RunRecord(run, other, maxAttempts, deadline, watched);
+    }
+
     RunRecord withoutResult() {
         JobRun bare = run.ended(run.state(), run.duration(), run.exitStatus(), Optional.empty());
         return new RunRecord(bare, occurrence, maxAttempts, deadline, watched);
@@ -131,11 +118,7 @@ public record RunRecord(
 
     String encoded() {
         FormFields fields = run.fields().add("max_attempts", maxAttempts);
-        occurrence.ifPresent(own -> fields.add("schedule", own.schedule())
-                .add("zone", own.zone())
-                .add("scheduled_ms", own.start().toEpochMilli())
-                .add("next_ms", own.next().toEpochMilli())
-                .add("due_ms", own.due().toEpochMilli()));
+        occurrence.ifPresent(own -> StoredFields.add(fields, own));
         deadline.ifPresent(end -> fields.add("deadline_ms", end.toEpochMilli()));
         return (watched ? fields : fields.add("watched", false)).encoded();
     }

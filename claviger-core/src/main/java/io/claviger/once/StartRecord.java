@@ -1,0 +1,91 @@
+package io.claviger.once;
+
+import io.claviger.internal.FormFields;
+import io.claviger.kv.Value;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * The record of a periodic job's last start, which hosts write without the lock (SPEC O19). It only serves the check.
+ *
+ * @param time the start, by the clock of its host
+ * @param declared whether the host has only announced the schedule, so that no run of this occurrence is expected
+ * @param error why the job could not start
+ * @param status the exit status of a command that could not start
+ * @param idle the starts of this occurrence that were far from their schedule, and did nothing
+ */
+record StartRecord(
+        Occurrence occurrence,
+        String host,
+        Instant time,
+        boolean declared,
+        Optional<String> error,
+        OptionalInt status,
+        Optional<JobStatus.IdleStarts> idle) {
+    private static final int FORMAT = 1;
+
+    /** Returns empty if the value is damaged or has a newer format. */
+    static Optional<StartRecord> of(Value value) {
+        try {
+            FormFields fields = FormFields.read(value.asBytes(), FORMAT);
+            return Optional.of(new StartRecord(
+                    StoredFields.occurrence(StoredFields.longText(fields, "key"), fields),
+                    StoredFields.text(fields, "host"),
+                    StoredFields.time(fields.text("started_ms")),
+                    fields.all("declared").contains("true"),
+                    fields.optional("error").map(present -> StoredFields.text(fields, "error")),
+                    fields.optional("status").stream()
+                            .mapToInt(Integer::parseInt)
+                            .findFirst(),
+                    fields.optional("idle")
+                            .map(count -> new JobStatus.IdleStarts(
+                                    Math.max(1, Integer.parseInt(count)),
+                                    StoredFields.text(fields, "idle_host"),
+                                    StoredFields.time(fields.text("idle_ms"))))));
+        } catch (IllegalArgumentException foreign) {
+            return Optional.empty();
+        }
+    }
+
+    /** The fields {@code state} and {@code attempts} must stay absent, or older clients would take this for a run. */
+    Value encoded() {
+        FormFields fields = StoredFields.add(FormFields.ofFormat(FORMAT).add("key", occurrence.key()), occurrence)
+                .add("host", host)
+                .add("started_ms", time.toEpochMilli());
+        if (declared) {
+            fields.add("declared", true);
+        }
+        error.ifPresent(text -> fields.add("error", StoredFields.cut(text, StoredFields.MAX_TEXT_LENGTH)));
+        status.ifPresent(number -> fields.add("status", number));
+        idle.ifPresent(starts -> fields.add("idle", starts.count())
+                .add("idle_host", starts.host())
+                .add("idle_ms", starts.last().toEpochMilli()));
+        return Value.text(fields.encoded());
+    }
+
+    /** Returns when this start should have become a run: after the tolerance, or at the end of its period. */
+    Instant runDue() {
+        if (!occurrence.isScheduled()) {
+            return occurrence.next();
+        }
+        return (time.isAfter(occurrence.start()) ? time : occurrence.start()).plus(occurrence.tolerance());
+    }
+
+    /** Returns a run without attempts, which stands for this start. */
+    RunRecord asRun(String name) {
+        JobRun run = new JobRun(
+                name,
+                occurrence.key(),
+                error.isPresent() ? JobRun.State.FAILED : JobRun.State.ABANDONED,
+                0,
+                host,
+                0,
+                time,
+                Optional.<Duration>empty(),
+                status,
+                Optional.empty());
+        return new RunRecord(run, Optional.of(occurrence), 0, Optional.empty(), true);
+    }
+}
