@@ -23,7 +23,6 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.cluster.port.Member;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -210,7 +209,7 @@ final class InterruptedCluster implements AutoCloseable {
         lead(a);
         // The start itself loads a snapshot.
         RaftLog returning = open(b);
-        CompletableFuture<Void> closed = pauseNetwork(b);
+        CompletableFuture<Void> closed = b.pauseNetwork();
         returning.resume(TestNode.GROUP);
         hold(held, step);
         closed.complete(null);
@@ -261,7 +260,7 @@ final class InterruptedCluster implements AutoCloseable {
             case CRASH_OF_OTHER -> crash(other, () -> {});
             case PAUSE, PAUSE_OF_OTHER -> {
                 TestNode paused = interruption == Interruption.PAUSE ? held : other;
-                CompletableFuture<Void> network = pauseNetwork(paused);
+                CompletableFuture<Void> network = paused.pauseNetwork();
                 paused.disk.hang();
                 if (paused.equals(other)) {
                     released.complete(null);
@@ -315,20 +314,6 @@ final class InterruptedCluster implements AutoCloseable {
             }
             return System.nanoTime() - end > 0;
         });
-    }
-
-    /** Blocks the event loop of a node's port, by a call that fails there. */
-    private static CompletableFuture<Void> pauseNetwork(TestNode node) {
-        CompletableFuture<Void> paused = new CompletableFuture<>();
-        CompletableFuture<Void> resumed = new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.MINUTES);
-        CompletableFuture<byte[]> call = new CompletableFuture<>();
-        var unused = call.whenComplete((answer, refused) -> {
-            paused.complete(null);
-            resumed.join();
-        });
-        node.log().port().call(new Member("nobody-1", node.member.address()), new byte[0], 1_000, call);
-        paused.join();
-        return resumed;
     }
 
     /** Restarts a node with the files that it has now, whatever its threads write while it stops. */

@@ -51,8 +51,12 @@ final class TestNode implements RaftLog.Elections {
     }
 
     RaftLog open() throws IOException {
+        return open(ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+    }
+
+    RaftLog open(Duration electionTimeout) throws IOException {
         state = new LoggedState(failures::add);
-        NodePort port = new NodePort(member, null, ClusterConfig.DEFAULT_ELECTION_TIMEOUT);
+        NodePort port = new NodePort(member, null, electionTimeout);
         RaftLog opened = new RaftLog(directory, disk::open, step -> steps.before(step), port, state, this);
         log = opened;
         opened.listen();
@@ -90,6 +94,26 @@ final class TestNode implements RaftLog.Elections {
 
     @Override
     public void ledBy(String peer) {}
+
+    /** Returns null unless this node has begun to lead. */
+    @Nullable
+    Sequencer sequencer() {
+        return sequencer;
+    }
+
+    /** Blocks the event loop of the port, by a call that fails there. Completing the result ends the pause. */
+    CompletableFuture<Void> pauseNetwork() {
+        CompletableFuture<Void> paused = new CompletableFuture<>();
+        CompletableFuture<Void> resumed = new CompletableFuture<Void>().completeOnTimeout(null, 1, TimeUnit.MINUTES);
+        CompletableFuture<byte[]> call = new CompletableFuture<>();
+        var unused = call.whenComplete((answer, refused) -> {
+            paused.complete(null);
+            resumed.join();
+        });
+        log().port().call(new Member("nobody-1", member.address()), new byte[0], 1_000, call);
+        paused.join();
+        return resumed;
+    }
 
     /** Returns whether this node leads, and confirms a command and a read. */
     boolean serves() {

@@ -1,0 +1,175 @@
+package io.claviger.server.cluster.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.engine.Bytes;
+import io.claviger.engine.Command;
+import io.claviger.engine.Event;
+import io.claviger.engine.Origin;
+import io.claviger.engine.OwnerKey;
+import io.claviger.engine.RecordView;
+import io.claviger.engine.SessionKind;
+import io.claviger.server.TestWait;
+import io.claviger.server.sequencer.Sequencer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongFunction;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Holds the network of a leader until the other two nodes have replaced it. Its election timeout is long, so it still believes
+ * that it leads, like a leader whose clock has stopped. The tests look at the answers of both leaders.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("NullAway.Init")
+class ReplacedLeaderTest {
+    private static final String KEY = "release";
+
+    private final List<TestNode> all = new ArrayList<>();
+    private long sessions;
+
+    private Event.Granted formerGrant;
+    private Event.Granted nextGrant;
+    private Event.Reply rivalsAnswer;
+    private Duration rivalsDelay;
+    private long newestVersion;
+    private CompletableFuture<Optional<RecordView>> formerRead;
+    private CompletableFuture<Event.Reply> formerWrite;
+
+    @BeforeAll
+    void replaceTheLeader(@TempDir Path folder) throws IOException {
+        for (String name : List.of("a", "b", "c")) {
+            all.add(new TestNode(folder, name));
+        }
+        TestNode a = all.get(0);
+        List<TestNode> others = all.subList(1, all.size());
+        a.open(Duration.ofMinutes(1)).found(TestNode.GROUP);
+        TestWait.until(a::serves, "a leader");
+        for (TestNode other : others) {
+            other.open().join(TestNode.GROUP);
+        }
+        TestWait.until(this::addMembers, "three members");
+
+        long began = System.nanoTime();
+        confirm(all, Event.RecordPut.class, ReplacedLeaderTest::put);
+        formerGrant = confirm(all, Event.Granted.class, session -> acquire(session, "lock-" + session));
+        Sequencer former = lead(a, others);
+        CompletableFuture<Void> network = a.pauseNetwork();
+        try {
+            newestVersion = confirm(others, Event.RecordPut.class, ReplacedLeaderTest::put)
+                    .version();
+            nextGrant = confirm(others, Event.Granted.class, session -> acquire(session, "lock-" + session));
+            rivalsAnswer = confirm(others, Event.Reply.class, session -> acquire(session, formerGrant.name()));
+            rivalsDelay = Duration.ofNanos(System.nanoTime() - began);
+
+            formerRead = former.query(machine -> machine.record(KEY)).toCompletableFuture();
+            formerWrite = former.submit(put(formerGrant.session())).toCompletableFuture();
+            TestWait.aMomentFor(() -> formerRead.isDone() && formerWrite.isDone());
+        } finally {
+            network.complete(null);
+        }
+        TestWait.until(() -> formerRead.isDone() && formerWrite.isDone(), "the answers of the former leader");
+    }
+
+    @AfterAll
+    void end() {
+        all.forEach(TestNode::end);
+        assertThat(all).flatMap(node -> node.failures).isEmpty();
+    }
+
+    /** On a busy machine, the leader can change at any time. So this method and the next two try until they succeed. */
+    private boolean addMembers() {
+        RaftLog leader = all.stream()
+                .map(TestNode::log)
+                .filter(RaftLog::leads)
+                .findFirst()
+                .orElse(all.get(0).log());
+        try {
+            leader.setMembers(
+                    leader.members(), all.stream().map(node -> node.member).toList());
+            return true;
+        } catch (IOException deposed) {
+            return false;
+        }
+    }
+
+    private static Sequencer lead(TestNode node, List<TestNode> others) {
+        AtomicReference<Sequencer> leading = new AtomicReference<>();
+        TestWait.until(
+                () -> {
+                    others.forEach(other -> other.log().passLeadershipOn());
+                    leading.set(node.sequencer());
+                    return leading.get() != null && node.serves();
+                },
+                "the lead of " + node.member.node());
+        return Objects.requireNonNull(leading.get());
+    }
+
+    /** Submits a command in a new session that is bound to a connection, like that of a text client. */
+    private <T extends Event.Reply> T confirm(List<TestNode> nodes, Class<T> expected, LongFunction<Command> command) {
+        AtomicReference<Event.Reply> answer = new AtomicReference<>();
+        TestWait.until(
+                () -> nodes.stream()
+                        .map(TestNode::sequencer)
+                        .filter(Objects::nonNull)
+                        .anyMatch(leader -> {
+                            long session = ++sessions;
+                            var unused = leader.submit(new Command.OpenSession(
+                                    session, SessionKind.CONNECTION, 0, new OwnerKey(0, session), "test"));
+                            answer.set(leader.submit(command.apply(session))
+                                    .toCompletableFuture()
+                                    .orTimeout(10, TimeUnit.SECONDS)
+                                    .exceptionally(deposed -> null)
+                                    .join());
+                            return expected.isInstance(answer.get()) && !(answer.get() instanceof Event.Rejected);
+                        }),
+                "a confirmed command");
+        return expected.cast(Objects.requireNonNull(answer.get()));
+    }
+
+    private static Command put(long session) {
+        return new Command.PutRecord(
+                Origin.unnumbered(session), KEY, Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty());
+    }
+
+    private static Command acquire(long session, String name) {
+        return new Command.Acquire(
+                Origin.unnumbered(session), name, new OwnerKey(1, session), 1, 1, 0, Command.Waiting.NEVER);
+    }
+
+    @Test
+    void K6_theFormerLeaderAnswersNoReadWithAReplacedValue() {
+        if (!formerRead.isCompletedExceptionally()) {
+            assertThat(formerRead.join().orElseThrow().version()).isGreaterThanOrEqualTo(newestVersion);
+        }
+    }
+
+    @Test
+    void S12_theFormerLeaderConfirmsNoWrite() {
+        assertThat(formerWrite).isCompletedExceptionally();
+    }
+
+    @Test
+    void S18_theNextLeaderGivesTheLockOfATextClientToNoOtherClientWithinTwentySeconds() {
+        assertThat(rivalsAnswer instanceof Event.Granted && rivalsDelay.toSeconds() < 20)
+                .as("a second holder after %s", rivalsDelay)
+                .isFalse();
+    }
+
+    @Test
+    void S12_theNextLeaderGrantsAGreaterToken() {
+        assertThat(nextGrant.token()).isGreaterThan(formerGrant.token());
+    }
+}
