@@ -18,6 +18,8 @@ public final class DerivedNames {
     /** Separates a pool from an item in the name of the item's lock: {@code NAME/.item/ITEM}. */
     private static final String ITEM_MARK = "/.item/";
 
+    private static final String NOTES = "check";
+
     /**
      * A derived name, taken apart.
      *
@@ -46,9 +48,31 @@ public final class DerivedNames {
         return onceRecord(name, "  ");
     }
 
-    /** Returns the key of the record that mutes a job. Its last part is three spaces; see {@link #onceSummary}. */
+    /**
+     * Returns the name of the lock that guards a job's notes, the records that are written without the job's own lock.
+     * It has the form of an item's lock, so servers of every version apply the job's permissions to it.
+     */
+    public static String onceNotesLock(String name) {
+        return itemLock(name, NOTES);
+    }
+
+    /** Returns the key of the last start of a client that may write only under a lock. */
+    public static String onceStartNote(String name) {
+        return onceStart(onceNotesLock(name));
+    }
+
+    /** Returns the key of the note that mutes a job. Its last part is three spaces. */
     public static String onceMute(String name) {
-        return onceRecord(name, "   ");
+        return onceRecord(onceNotesLock(name), "   ");
+    }
+
+    /** Returns the name of the job that a run, a summary, a start or a note belongs to; empty for any other record. */
+    public static Optional<String> jobOfRecord(String recordKey) {
+        return ofOnceRecord(recordKey)
+                .map(parts -> ofItemLock(parts.name())
+                        .map(Parts::name)
+                        .filter(job -> recordKey.equals(onceStartNote(job)) || recordKey.equals(onceMute(job)))
+                        .orElse(parts.name()));
     }
 
     /** Returns the name and the key of the job that a record belongs to; empty for any other record. */

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * An attempt at a run-once job. Its start is recorded, and its lock is held.
@@ -34,33 +34,36 @@ public final class Attempt implements Once.Turn {
 
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
+    /**
+     * Where an attempt is recorded.
+     *
+     * @param previous the value that its record has replaced
+     * @param notStarted lets a later call of the same job take the attempt back
+     */
+    record Records(
+            KeyValueStore guarded,
+            PutOptions retention,
+            Optional<Value> previous,
+            SummaryWriter summary,
+            Runnable notStarted) {}
+
     private final LockBackend backend;
     private final Lease lease;
-    private final KeyValueStore guarded;
-    private final PutOptions retention;
     private final JobRun run;
     private final RunRecord record;
-    private final Optional<Value> previous;
-    private final SummaryWriter summary;
+
+    /** Empty for an extra run after a success. */
+    private final Optional<Records> records;
+
     private final long startNanos;
     private final AtomicReference<CompletableFuture<Void>> end = new AtomicReference<>();
 
-    Attempt(
-            LockBackend backend,
-            Lease lease,
-            KeyValueStore guarded,
-            PutOptions retention,
-            RunRecord record,
-            Optional<Value> previous,
-            SummaryWriter summary) {
+    Attempt(LockBackend backend, Lease lease, RunRecord record, Optional<Records> records) {
         this.backend = backend;
         this.lease = lease;
-        this.guarded = guarded;
-        this.retention = retention;
         this.run = record.run();
         this.record = record;
-        this.summary = summary;
-        this.previous = previous;
+        this.records = records;
         this.startNanos = backend.time().nanoTime();
     }
 
@@ -110,10 +113,13 @@ public final class Attempt implements Once.Turn {
 
     /** Records that the job has not started at all, so that this attempt does not count (SPEC O3). */
     public CompletableFuture<Void> notStarted() {
-        return endOnce(() -> (previous.isPresent()
-                        ? write(previous.get())
-                        : guarded.deleteAsync(run.recordKey()).thenAccept(deleted -> {}))
-                .thenCompose(undone -> summary.restore()));
+        return endOnce(to -> {
+            to.notStarted().run();
+            return (to.previous().isPresent()
+                            ? write(to, to.previous().get())
+                            : to.guarded().deleteAsync(run.recordKey()).thenAccept(deleted -> {}))
+                    .thenCompose(undone -> to.summary().restore());
+        });
     }
 
     @Override
@@ -127,19 +133,22 @@ public final class Attempt implements Once.Turn {
                 record.endedAs(run.ended(state, Optional.of(Duration.ofNanos(now - startNanos)), status, result));
         Value value = Value.text(ended.encoded());
         // A failure needs no second try: the next caller treats a missing report in the same way.
-        return endOnce(() -> (state == JobRun.State.SUCCEEDED
-                        ? writeUntil(value, now + RECORDING_TIME.toNanos())
-                        : write(value))
-                .thenCompose(written -> summary.end(ended)));
+        return endOnce(to -> (state == JobRun.State.SUCCEEDED
+                        ? writeUntil(to, value, now + RECORDING_TIME.toNanos())
+                        : write(to, value))
+                .thenCompose(written -> to.summary().end(ended)));
     }
 
-    private CompletableFuture<Void> endOnce(Supplier<CompletableFuture<Void>> writing) {
+    private CompletableFuture<Void> endOnce(Function<Records, CompletableFuture<Void>> writing) {
+        if (records.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         CompletableFuture<Void> mine = new CompletableFuture<>();
         CompletableFuture<Void> first = end.compareAndExchange(null, mine);
         if (first != null) {
             return first.copy();
         }
-        CompletableFuture.completedFuture(writing).thenCompose(Supplier::get).whenComplete((done, failure) -> {
+        CompletableFuture.completedFuture(records.get()).thenCompose(writing).whenComplete((done, failure) -> {
             if (failure == null) {
                 mine.complete(null);
             } else {
@@ -149,8 +158,8 @@ public final class Attempt implements Once.Turn {
         return mine.copy();
     }
 
-    private CompletableFuture<Void> writeUntil(Value ended, long deadlineNanos) {
-        return write(ended).exceptionallyCompose(failure -> {
+    private CompletableFuture<Void> writeUntil(Records to, Value ended, long deadlineNanos) {
+        return write(to, ended).exceptionallyCompose(failure -> {
             Throwable cause = Callbacks.cause(failure);
             boolean mayPass = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
             if (!mayPass
@@ -163,11 +172,11 @@ public final class Attempt implements Once.Turn {
                     .schedule(
                             () -> Callbacks.run(backend.executor(), () -> paused.complete(null)),
                             RETRY_PAUSE.toNanos());
-            return paused.thenCompose(later -> writeUntil(ended, deadlineNanos));
+            return paused.thenCompose(later -> writeUntil(to, ended, deadlineNanos));
         });
     }
 
-    private CompletableFuture<Void> write(Value state) {
-        return guarded.putAsync(run.recordKey(), state, retention).thenAccept(written -> {});
+    private CompletableFuture<Void> write(Records to, Value state) {
+        return to.guarded().putAsync(run.recordKey(), state, to.retention()).thenAccept(written -> {});
     }
 }

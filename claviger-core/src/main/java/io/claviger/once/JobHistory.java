@@ -20,7 +20,7 @@ import java.util.Optional;
  * its write may fail, and clients of 0.1.0 do not know it. So the record of a run overrules its copy.
  *
  * <p>The {@link StartRecord} counts where no run says more: for a job without runs, for a start that has failed, and for
- * a new schedule. Clients of 0.2.0 do not write it, so it may be far older than the runs.
+ * a new schedule. Other starts do not write it, so it may be far older than the runs.
  *
  * <p>Internal; may change in any release.
  */
@@ -37,6 +37,9 @@ public final class JobHistory {
     private final String name;
     private final String prefix;
     private final String summaryKey;
+    private final String startKey;
+    private final String startNoteKey;
+    private final String muteKey;
     private final Instant now;
     private final boolean withAllRuns;
     private final Comparator<RunRecord> order;
@@ -56,6 +59,9 @@ public final class JobHistory {
         this.name = name;
         this.prefix = DerivedNames.onceRecord(name, "");
         this.summaryKey = DerivedNames.onceSummary(name);
+        this.startKey = DerivedNames.onceStart(name);
+        this.startNoteKey = DerivedNames.onceStartNote(name);
+        this.muteKey = DerivedNames.onceMute(name);
         this.now = now;
         this.withAllRuns = withAllRuns;
         this.order = RunRecord.order(now);
@@ -67,21 +73,30 @@ public final class JobHistory {
     }
 
     boolean owns(String recordKey) {
-        return encloses(recordKey) && recordKey.indexOf('/', prefix.length()) < 0;
+        return encloses(recordKey)
+                && (recordKey.indexOf('/', prefix.length()) < 0
+                        || recordKey.equals(startNoteKey)
+                        || recordKey.equals(muteKey));
     }
 
     /** Takes the next record in the order of the keys. Those of other jobs are ignored. */
     void add(Entry record) {
         if (record.key().equals(summaryKey)) {
             addSummary(record.value());
-        } else if (record.key().equals(DerivedNames.onceStart(name))) {
-            start = StartRecord.of(record.value());
-            startHasRun =
-                    lastRuns.stream().anyMatch(run -> isKeyOfStart(run.run().key()));
-        } else if (record.key().equals(DerivedNames.onceMute(name))) {
+        } else if (record.key().equals(startKey) || record.key().equals(startNoteKey)) {
+            StartRecord.of(record.value()).ifPresent(this::addStart);
+        } else if (record.key().equals(muteKey)) {
             mutedUntil = MuteRecord.of(record.value()).map(MuteRecord::until).filter(now::isBefore);
         } else if (owns(record.key())) {
             addRunRecord(record, record.key().substring(prefix.length()));
+        }
+    }
+
+    private void addStart(StartRecord other) {
+        if (start.isEmpty() || order.compare(other.asRun(name), start.get().asRun(name)) > 0) {
+            start = Optional.of(other);
+            startHasRun =
+                    lastRuns.stream().anyMatch(run -> isKeyOfStart(run.run().key()));
         }
     }
 
@@ -262,7 +277,9 @@ public final class JobHistory {
                 state,
                 isFirstFailure(failed),
                 open.map(JobHistory::shown),
-                ofNewestKey.filter(own -> own.error().isPresent()).map(JobHistory::shown),
+                ofNewestKey
+                        .filter(own -> own.error().isPresent() && (failed.isPresent() || !isRepaired(own, last.run())))
+                        .map(JobHistory::shown),
                 ofNewestKey.flatMap(StartRecord::idle),
                 mutedUntil);
     }
@@ -297,6 +314,10 @@ public final class JobHistory {
                         .filter(run -> success.isEmpty() || order.compare(run, success.get()) > 0)
                         .count()
                 == 1;
+    }
+
+    private static boolean isRepaired(StartRecord failed, JobRun run) {
+        return run.host().equals(failed.host()) && run.started().isAfter(failed.time());
     }
 
     private static boolean hasSucceeded(RunRecord record) {

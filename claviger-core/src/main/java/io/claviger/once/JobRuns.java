@@ -5,8 +5,10 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
+import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.PutOptions;
+import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,6 +20,8 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -111,11 +115,11 @@ public final class JobRuns {
         if (check(name, now).isEmpty()) {
             return false;
         }
-        if (time.isZero()) {
-            client.keyValues().delete(DerivedNames.onceMute(name));
-        } else {
-            client.keyValues().put(DerivedNames.onceMute(name), new MuteRecord(now.plus(time)).encoded(), expiry);
-        }
+        String key = DerivedNames.onceMute(name);
+        Function<KeyValueStore, CompletableFuture<?>> write = store -> time.isZero()
+                ? store.deleteAsync(key)
+                : store.putAsync(key, new MuteRecord(now.plus(time)).encoded(), expiry);
+        Callbacks.join(Notes.write(client, name, write, write));
         return true;
     }
 
@@ -134,7 +138,7 @@ public final class JobRuns {
                                 .entries(DerivedNames.onceRecord(name, ""), PAGES)
                                 .spliterator(),
                         false)
-                .filter(record -> DerivedNames.ownerOfRecord(record.key()).equals(Optional.of(name)));
+                .filter(record -> DerivedNames.jobOfRecord(record.key()).equals(Optional.of(name)));
     }
 
     /**
@@ -203,6 +207,9 @@ public final class JobRuns {
             holders = client.holders(run.name());
         } catch (IllegalArgumentException noLockHasThisName) {
             return false;
+        } catch (RejectedException unknown) {
+            // The lock of one job must not end the check of all.
+            return true;
         }
         return run.token() == 0
                 ? !holders.isEmpty()

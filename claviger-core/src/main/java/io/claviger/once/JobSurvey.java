@@ -35,8 +35,7 @@ public final class JobSurvey {
     public void add(Entry record) {
         closeBefore(record.key());
         if (open.isEmpty() || !open.getFirst().owns(record.key())) {
-            DerivedNames.ofOnceRecord(record.key())
-                    .ifPresent(parts -> open.push(new JobHistory(parts.name(), now, withAllJobs)));
+            DerivedNames.jobOfRecord(record.key()).ifPresent(name -> open.push(new JobHistory(name, now, withAllJobs)));
         }
         if (!open.isEmpty()) {
             open.getFirst().add(record);

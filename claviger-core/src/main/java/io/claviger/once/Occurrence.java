@@ -95,10 +95,10 @@ public record Occurrence(
      * @throws IllegalArgumentException unless the tolerance is above 0 and up to {@link #MAX_TOLERANCE}
      */
     public Occurrence withTolerance(Duration tolerance) {
-        return new Occurrence(key, schedule, zone, start, next, expected().plus(checked(tolerance)), retention);
+        return new Occurrence(key, schedule, zone, start, next, expected().plus(checkTolerance(tolerance)), retention);
     }
 
-    static Duration checked(Duration tolerance) {
+    private static Duration checkTolerance(Duration tolerance) {
         if (tolerance.isNegative() || tolerance.isZero() || tolerance.compareTo(MAX_TOLERANCE) > 0) {
             throw new IllegalArgumentException(
                     "a tolerance is above 0 and up to " + MAX_TOLERANCE.toDays() + " days, but this is " + tolerance);
@@ -106,7 +106,7 @@ public record Occurrence(
         return tolerance;
     }
 
-    /** Returns how late a scheduled run may start. For a period of the calendar, it is zero. */
+    /** Returns how late a scheduled run may start. For a period of the calendar, it is part of {@link #due}, and this is zero. */
     public Duration tolerance() {
         return max(Duration.ZERO, Duration.between(expected(), due));
     }

@@ -17,6 +17,7 @@ import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -132,8 +133,12 @@ public final class Once {
     }
 
     private static Once create(LockClient client, String name, Function<Clock, Key> key) {
-        Once once = new Once(client, client.lock(name), key, Turns.defaults());
-        check(name, once.key());
+        return create(client, client.lock(name), key, Turns.defaults());
+    }
+
+    private static Once create(LockClient client, DistributedLock lock, Function<Clock, Key> key, Turns turns) {
+        Once once = new Once(client, lock, key, turns);
+        check(lock.name(), once.key());
         // Throws on a backend without records, before a lock is taken.
         client.keyValues();
         return once;
@@ -170,7 +175,7 @@ public final class Once {
         if (limit < 1) {
             throw new IllegalArgumentException("a job has at least 1 attempt, but this is " + limit);
         }
-        return new Once(client, lock, key, new Turns(limit, turns.clock(), turns.watched(), turns.log()));
+        return new Once(client, lock, key, turns.withAttempts(limit));
     }
 
     /** Returns this job with other options for its lock. */
@@ -180,7 +185,7 @@ public final class Once {
 
     /** Returns this job with another clock and time zone for its periods. The default is the clock of the system. */
     public Once withClock(Clock calendar) {
-        return new Once(client, lock, key, new Turns(turns.attempts(), calendar, turns.watched(), turns.log()));
+        return new Once(client, lock, key, turns.withClock(calendar));
     }
 
     /**
@@ -188,7 +193,7 @@ public final class Once {
      * of this class. The receiver must neither block nor throw.
      */
     public Once withLog(BiConsumer<System.Logger.Level, String> log) {
-        return new Once(client, lock, key, new Turns(turns.attempts(), turns.clock(), turns.watched(), log));
+        return new Once(client, lock, key, turns.withLog(log));
     }
 
     /**
@@ -196,7 +201,33 @@ public final class Once {
      * checks without names leave it out.
      */
     public Once unwatched() {
-        return new Once(client, lock, key, new Turns(turns.attempts(), turns.clock(), false, turns.log()));
+        return new Once(client, lock, key, turns.unwatched());
+    }
+
+    /**
+     * Returns this periodic job as one whose runs may start late, for example under a scheduler with jitter; see
+     * {@link Occurrence#withTolerance}.
+     *
+     * @throws IllegalArgumentException unless the tolerance is above 0 and up to {@link Occurrence#MAX_TOLERANCE}
+     * @throws IllegalStateException if the job is not periodic
+     */
+    public Once withTolerance(Duration tolerance) {
+        Function<Clock, Key> tolerant = key.andThen(current -> new Key(
+                current.text(),
+                Optional.of(current.occurrence()
+                        .orElseThrow(() -> new IllegalStateException(
+                                "'" + name() + "' has a key of your own, so it is never due, and needs no tolerance"))
+                        .withTolerance(tolerance))));
+        return create(client, lock, tolerant, turns);
+    }
+
+    /**
+     * Returns this job as an extra run, for an operator's "run it now" (SPEC O23). A call then runs its task under the
+     * lock, even if the key has succeeded or has no attempt left. It never changes the record of a success. Otherwise it
+     * counts as an attempt. <b>Each caller runs the task</b>, so do not use it in a scheduled job.
+     */
+    public Once again() {
+        return new Once(client, lock, key, turns.onceMore());
     }
 
     /** Returns this job with the key that it has now, even if its period ends. */
@@ -300,9 +331,12 @@ public final class Once {
      * Reads the record without the lock. This is for callers of {@link #begin} whose wait has timed out: the lock may be
      * taken although the job has succeeded. The future fails like a read of a {@link KeyValueStore}.
      *
-     * @return empty unless the job has succeeded
+     * @return empty unless the job has succeeded; always empty for {@linkplain #again an extra run}
      */
     public CompletableFuture<Optional<Done>> findSuccess() {
+        if (turns.again()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
         return client.keyValues()
                 .getAsync(DerivedNames.onceRecord(name(), key()))
                 .thenApply(record -> record.flatMap(JobRun::of)
@@ -313,6 +347,11 @@ public final class Once {
     @Override
     public String toString() {
         return "Once[" + name() + ", " + key() + "]";
+    }
+
+    JobStart start(Optional<Instant> time) {
+        return new JobStart(
+                client, name(), key.apply(turns.clock()).occurrence(), time.orElseGet(turns.clock()::instant), turns);
     }
 
     static String describe(String name, String key) {
@@ -326,9 +365,12 @@ public final class Once {
 
     private <R, E extends Exception> R perform(Function<Done, R> ifDone, Work<R, E> work)
             throws InterruptedException, E {
+        JobStart start = JobStart.of(this);
+        CompletableFuture<Void> known = start.begun();
         Optional<Duration> limit = waitLimit();
         Optional<Lease> granted = limit.isPresent() ? lock.acquire(limit.get()) : Optional.of(lock.acquire());
         if (granted.isEmpty()) {
+            Callbacks.join(start.gaveUp());
             return ifDone.apply(doneWithoutLock());
         }
         Lease lease = granted.get();
@@ -339,9 +381,13 @@ public final class Once {
                     return work.perform(attempt);
                 }
             }
-            return ifDone.apply((Done) turn);
+            Done done = (Done) turn;
+            Callbacks.join(start.found(done.run(), lease));
+            return ifDone.apply(done);
         } finally {
             lease.closeUnused();
+            // A late write would bring back a job that the caller forgets next.
+            Callbacks.join(known);
         }
     }
 

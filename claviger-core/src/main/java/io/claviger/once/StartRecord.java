@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The record of a periodic job's last start, which hosts write without the lock (SPEC O19). It only serves the check.
+ * The record of a start that says more than the job's runs (SPEC O19). It only serves the check.
  *
  * @param time the start, by the clock of its host
  * @param declared whether the host has only announced the schedule, so that no run of this occurrence is expected

@@ -4,9 +4,7 @@ import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
-import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -23,8 +21,6 @@ import java.util.function.Function;
 final class SummaryWriter {
     /** How long a job stays overdue. */
     private static final Duration RETENTION = Duration.ofDays(400);
-
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private final LockBackend backend;
     private final KeyValueStore guarded;
@@ -70,7 +66,10 @@ final class SummaryWriter {
             if (first.watched()) {
                 return write(records, first);
             }
-            return records.isEmpty() ? CompletableFuture.completedFuture(null) : guarded.deleteAsync(key);
+            return records.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : CompletableFuture.allOf(
+                            guarded.deleteAsync(key), guarded.deleteAsync(DerivedNames.onceStart(name)));
         });
     }
 
@@ -83,7 +82,7 @@ final class SummaryWriter {
     CompletableFuture<Void> restore() {
         return update(records -> {
             JobHistory job = history(records);
-            return job.isWatched() ? put(job) : guarded.deleteAsync(key);
+            return job.newest().filter(run -> job.isWatched()).isPresent() ? put(job) : guarded.deleteAsync(key);
         });
     }
 
@@ -93,7 +92,19 @@ final class SummaryWriter {
                 .filter(own::contradicts)
                 .ifPresent(other -> warn.accept("the job '" + name + "' has " + own.describe()
                         + " here, but its last run on " + last.run().host() + " had " + other.describe()
-                        + ". Give all hosts the same schedule and time zone, or the job may run twice"));
+                        + ". Give all hosts the same schedule and time zone, or the job may run twice"
+                        + listAdvice(own, other)));
+    }
+
+    private static String listAdvice(Occurrence own, Occurrence other) {
+        String line = "\\S+( \\S+){4}";
+        if (own.schedule().equals(other.schedule())
+                || !own.schedule().matches(line)
+                || !other.schedule().matches(line)) {
+            return "";
+        }
+        return ". If the job has several crontab lines, upgrade all hosts of 0.2.0, and then give each line all"
+                + " schedules: --once-per '" + other.schedule() + "; " + own.schedule() + "'";
     }
 
     private JobHistory history(List<Entry> records) {
@@ -115,27 +126,24 @@ final class SummaryWriter {
     private CompletableFuture<?> put(JobHistory job) {
         Instant due =
                 job.newest().flatMap(RunRecord::occurrence).map(Occurrence::due).orElse(now);
+        return guarded.putAsync(key, job.summary(), retention(due, now));
+    }
+
+    /** Returns the options of a record that keeps its job known. */
+    static PutOptions retention(Instant due, Instant now) {
         Duration kept = RETENTION.plus(Occurrence.max(Duration.ZERO, Duration.between(now, due)));
-        return guarded.putAsync(
-                key, job.summary(), PutOptions.timeToLive(Occurrence.min(kept, PutOptions.MAX_TIME_TO_LIVE)));
+        return PutOptions.timeToLive(Occurrence.min(kept, PutOptions.MAX_TIME_TO_LIVE));
     }
 
     private CompletableFuture<Void> update(Function<List<Entry>, CompletableFuture<?>> change) {
         if (first.occurrence().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        TimeSource.Timer timeout = backend.time()
-                .schedule(() -> Callbacks.run(backend.executor(), () -> done.complete(null)), PATIENCE.toNanos());
-        before.thenCompose(records -> change.apply(records).thenRun(() -> {})).whenComplete((written, failure) -> {
-            timeout.cancel();
-            if (failure != null && !done.isDone()) {
-                Callbacks.runHere(() -> warn.accept("the summary of the job '" + name
-                        + "' was not written, so its check" + " relies on the records of its runs: "
-                        + Callbacks.cause(failure).getMessage()));
-            }
-            done.complete(null);
-        });
-        return done;
+        return Patience.with(
+                backend,
+                () -> before.thenCompose(records -> change.apply(records).thenRun(() -> {})),
+                failure -> warn.accept("the summary of the job '" + name
+                        + "' was not written, so its check relies on the records of its runs: "
+                        + failure.getMessage()));
     }
 }

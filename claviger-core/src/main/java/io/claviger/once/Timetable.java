@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -26,6 +27,8 @@ import java.util.stream.Collectors;
 public record Timetable(List<Line> lines, String zone) {
     /** A start this much before a scheduled time belongs to it. With short gaps, the limit is half of the gap. */
     private static final Duration MAX_EARLY = Duration.ofSeconds(5);
+
+    private static final Duration MAX_TOLERATED_EARLY = Duration.ofMinutes(1);
 
     /** A zone changes its offset at most once in this time, and by no more than this. */
     private static final Duration DAY = Duration.ofDays(1);
@@ -124,10 +127,22 @@ public record Timetable(List<Line> lines, String zone) {
 
     /** Returns the occurrence that a start belongs to: the latest one, or the next one if that is imminent. */
     public Occurrence at(Instant now) {
+        return at(now, Optional.empty());
+    }
+
+    /** Like {@link #at(Instant)}. A tolerance also covers a clock that is up to a minute behind that of the scheduler. */
+    public Occurrence at(Instant now, Optional<Duration> tolerance) {
+        Occurrence found = find(now, tolerance.orElse(Duration.ZERO));
+        return tolerance.map(found::withTolerance).orElse(found);
+    }
+
+    private Occurrence find(Instant now, Duration tolerance) {
         Instant latest = latest(now.truncatedTo(ChronoUnit.SECONDS));
         Instant next = after(now);
-        Duration early =
-                Occurrence.min(MAX_EARLY, Duration.between(latest, next).dividedBy(2));
+        Duration gap = Duration.between(latest, next);
+        // A start that may be a late one of the latest time is never an early one.
+        Duration tolerated = Collections.min(List.of(MAX_TOLERATED_EARLY, tolerance, gap.minus(tolerance)));
+        Duration early = Occurrence.min(Occurrence.max(MAX_EARLY, tolerated), gap.dividedBy(2));
         Instant start = now.plus(early).isBefore(next) ? latest : next;
         return Occurrence.scheduled(
                 lines.stream().map(Line::text).sorted().collect(Collectors.joining("; ")),

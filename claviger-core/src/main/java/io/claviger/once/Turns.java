@@ -1,6 +1,7 @@
 package io.claviger.once;
 
 import io.claviger.AttemptsExhaustedException;
+import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
@@ -10,28 +11,65 @@ import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.LimitedLease;
 import java.time.Clock;
 import java.time.ZoneId;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from the record of a run whether a caller makes an attempt, and records it (SPEC O1 to O3).
  *
  * @param attempts the number of attempts of all callers together
+ * @param again whether the caller makes an attempt whatever the record says (O23)
  * @param log gets warnings, and the reason why a call does nothing
+ * @param unstarted an attempt of this job that may be recorded although it has never begun
  */
-record Turns(int attempts, Clock clock, boolean watched, BiConsumer<System.Logger.Level, String> log) {
+record Turns(
+        int attempts,
+        Clock clock,
+        boolean watched,
+        boolean again,
+        BiConsumer<System.Logger.Level, String> log,
+        AtomicReference<@Nullable Unstarted> unstarted) {
+    /** The value of an attempt's record, and the value that it has replaced. */
+    record Unstarted(String recordKey, Value written, Optional<Entry> previous) {}
+
     static Turns defaults() {
         return new Turns(
                 Once.DEFAULT_ATTEMPTS,
                 Clock.system(ZoneId.systemDefault()),
                 true,
-                (level, text) -> System.getLogger(Once.class.getName()).log(level, text));
+                false,
+                (level, text) -> System.getLogger(Once.class.getName()).log(level, text),
+                new AtomicReference<@Nullable Unstarted>());
+    }
+
+    Turns withAttempts(int limit) {
+        return new Turns(limit, clock, watched, again, log, unstarted);
+    }
+
+    Turns withClock(Clock other) {
+        return new Turns(attempts, other, watched, again, log, unstarted);
+    }
+
+    Turns withLog(BiConsumer<System.Logger.Level, String> other) {
+        return new Turns(attempts, clock, watched, again, other, unstarted);
+    }
+
+    Turns unwatched() {
+        return new Turns(attempts, clock, false, again, log, unstarted);
+    }
+
+    Turns onceMore() {
+        return new Turns(attempts, clock, watched, true, log, unstarted);
     }
 
     /** Does the work of {@link Once#begin}. */
@@ -43,9 +81,12 @@ record Turns(int attempts, Clock clock, boolean watched, BiConsumer<System.Logge
                 first,
                 clock.instant(),
                 text -> log.accept(System.Logger.Level.WARNING, text));
-        return guarded.getAsync(DerivedNames.onceRecord(lease.name(), key)).thenCompose(stored -> {
+        return guarded.getAsync(DerivedNames.onceRecord(lease.name(), key)).thenCompose(read -> {
+            Optional<Entry> stored = read.flatMap(this::withoutUnstarted);
             Optional<JobRun> previous = stored.map(Turns::readable);
-            if (previous.filter(run -> run.state() == JobRun.State.SUCCEEDED).isPresent()) {
+            boolean succeeded = previous.filter(run -> run.state() == JobRun.State.SUCCEEDED)
+                    .isPresent();
+            if (succeeded && !again) {
                 return summaries
                         .apply(new RunRecord(previous.get(), occurrence, attempts, Optional.empty(), watched))
                         .begin()
@@ -53,22 +94,45 @@ record Turns(int attempts, Clock clock, boolean watched, BiConsumer<System.Logge
             }
             JobRun run = next(key, previous, lease);
             RunRecord record = new RunRecord(
-                    run, occurrence, attempts, LimitedLease.timeLeft(lease).map(run.started()::plus), watched);
+                    run,
+                    occurrence,
+                    Math.max(attempts, run.attempts()),
+                    LimitedLease.timeLeft(lease).map(run.started()::plus),
+                    watched);
+            if (succeeded) {
+                // If this run crashed with a record of its own, a stand-by would repeat the job.
+                return CompletableFuture.completedFuture(
+                        new Attempt(client.backend(), lease, record, Optional.empty()));
+            }
             PutOptions retention = new PutOptions(occurrence.map(Occurrence::retention));
-            return guarded.putAsync(run.recordKey(), Value.text(record.encoded()), retention)
+            Value value = Value.text(record.encoded());
+            Runnable notStarted = () -> unstarted.set(new Unstarted(run.recordKey(), value, stored));
+            return guarded.putAsync(run.recordKey(), value, retention)
+                    .whenComplete((written, failure) -> {
+                        // A write that has surely failed must not hide an earlier one.
+                        if (failure == null) {
+                            unstarted.set(null);
+                        } else if (Callbacks.cause(failure) instanceof IndeterminateException) {
+                            notStarted.run();
+                        }
+                    })
                     .thenCompose(written -> {
                         SummaryWriter summary = summaries.apply(record);
+                        Attempt.Records records =
+                                new Attempt.Records(guarded, retention, stored.map(Entry::value), summary, notStarted);
                         return summary.begin()
-                                .thenApply(noted -> new Attempt(
-                                        client.backend(),
-                                        lease,
-                                        guarded,
-                                        retention,
-                                        record,
-                                        stored.map(Entry::value),
-                                        summary));
+                                .thenApply(noted -> new Attempt(client.backend(), lease, record, Optional.of(records)));
                     });
         });
+    }
+
+    /** An outage may have kept this caller from taking its attempt back. Only this caller knows that it has not begun. */
+    private Optional<Entry> withoutUnstarted(Entry stored) {
+        return Optional.ofNullable(unstarted.get())
+                .filter(own -> own.recordKey().equals(stored.key())
+                        && Arrays.equals(own.written().asBytes(), stored.value().asBytes()))
+                .map(Unstarted::previous)
+                .orElse(Optional.of(stored));
     }
 
     Once.Done done(JobRun run) {
@@ -87,7 +151,7 @@ record Turns(int attempts, Clock clock, boolean watched, BiConsumer<System.Logge
 
     private JobRun next(String key, Optional<JobRun> previous, Lease lease) {
         int used = previous.map(JobRun::attempts).orElse(0);
-        if (previous.isPresent() && used >= attempts) {
+        if (previous.isPresent() && used >= attempts && !again) {
             JobRun last = previous.get().abandoned();
             throw new AttemptsExhaustedException(
                     Once.describe(lease.name(), key) + " has no attempt left: attempt " + used + " on " + last.host()
@@ -99,7 +163,7 @@ record Turns(int attempts, Clock clock, boolean watched, BiConsumer<System.Logge
                 lease.name(),
                 key,
                 JobRun.State.RUNNING,
-                used + 1,
+                Math.min(used, Integer.MAX_VALUE - 1) + 1,
                 ClientLabel.host(),
                 tokenOf(lease),
                 clock.instant(),

@@ -1,0 +1,241 @@
+package io.claviger.once;
+
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.internal.ClientLabel;
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.Durations;
+import io.claviger.kv.Entry;
+import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.PutOptions;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * One start of a job. It tells the check what no run does (SPEC O19), and says why it does nothing (O20). It writes
+ * nothing for a job that is not periodic or not watched. Thread-safe.
+ *
+ * <p>Its futures never fail, and have a timeout. Its writes happen in the order of the calls.
+ *
+ * <p>Internal; may change in any release.
+ */
+public final class JobStart {
+    /** A start this much before the next scheduled time was probably meant for that time. */
+    private static final Duration NEARLY = Duration.ofMinutes(1);
+
+    private final LockClient client;
+    private final String name;
+    private final Optional<Occurrence> occurrence;
+    private final Instant time;
+    private final Turns turns;
+
+    /** Guarded by this. */
+    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+
+    JobStart(LockClient client, String name, Optional<Occurrence> occurrence, Instant time, Turns turns) {
+        this.client = client;
+        this.name = name;
+        this.occurrence = occurrence;
+        this.time = time;
+        this.turns = turns;
+    }
+
+    /** Returns a start that happens now. The job must have {@linkplain Once#withCurrentKey its key}. */
+    public static JobStart of(Once job) {
+        return job.start(Optional.empty());
+    }
+
+    /** Returns a start that has happened earlier, for example before its client could connect. */
+    public static JobStart of(Once job, Instant time) {
+        return job.start(Optional.of(time));
+    }
+
+    /** Returns the time from this start until the next scheduled time or period; empty if the job is not periodic. */
+    public Optional<Duration> untilNext() {
+        return occurrence.map(own -> Duration.between(time, own.next()));
+    }
+
+    /** Makes a new job known, before it asks for its lock. A refusal is silent, because its run will do the same. */
+    public CompletableFuture<Void> begun() {
+        return note(false, own -> unlessKnown(() -> putFirst(client.keyValues(), DerivedNames.onceStart(name), own)));
+    }
+
+    /** Like {@link #begun}, for a start that has not got the lock. No run follows, so the role {@code lock} suffices. */
+    public CompletableFuture<Void> gaveUp() {
+        return note(
+                false,
+                own -> unlessKnown(() -> Notes.write(
+                        client,
+                        name,
+                        store -> putFirst(store, DerivedNames.onceStart(name), own),
+                        store -> putFirst(store, DerivedNames.onceStartNote(name), own))));
+    }
+
+    /** Records that the job could not start. */
+    public CompletableFuture<Void> failed(String why, int status) {
+        return note(
+                true,
+                own -> replace(new StartRecord(
+                        own,
+                        ClientLabel.host(),
+                        time,
+                        false,
+                        Optional.of(why),
+                        OptionalInt.of(status),
+                        Optional.empty())));
+    }
+
+    /** Announces the schedule in place of a start, unless the check expects it already. The next time is then due. */
+    public CompletableFuture<Void> declared() {
+        return note(true, own -> {
+            List<CompletableFuture<Optional<Entry>>> reads = List.of(
+                    client.keyValues().getAsync(DerivedNames.onceSummary(name)),
+                    client.keyValues().getAsync(DerivedNames.onceStart(name)),
+                    client.keyValues().getAsync(DerivedNames.onceStartNote(name)));
+            return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+                    .thenCompose(all -> {
+                        JobHistory job = new JobHistory(name, time, false);
+                        reads.forEach(read -> read.join().ifPresent(job::add));
+                        boolean expected = job.isKnown()
+                                && job.status()
+                                        .occurrence()
+                                        .filter(known -> !own.contradicts(known))
+                                        .isPresent();
+                        return expected
+                                ? CompletableFuture.completedFuture(null)
+                                : replace(record(own, true, Optional.empty())).thenRun(() -> {});
+                    });
+        });
+    }
+
+    /**
+     * Returns whether this start, which has found a success, does not fit its cron schedule: it is later than the
+     * tolerance, and was no stand-by of that run.
+     */
+    public boolean isOffSchedule(JobRun success) {
+        return occurrence
+                .filter(own -> own.isScheduled() && !own.schedule().isEmpty())
+                .filter(own -> time.isAfter(own.start().plus(own.tolerance())))
+                .filter(own ->
+                        time.isAfter(success.started().plus(success.duration().orElse(Duration.ZERO))))
+                .isPresent();
+    }
+
+    /** Counts a start that {@linkplain #isOffSchedule is off its schedule}, under the job's lock. */
+    public CompletableFuture<Void> idled(Lease lease) {
+        return note(false, own -> {
+            KeyValueStore guarded = client.keyValues().ifHolding(lease);
+            String key = DerivedNames.onceStart(name);
+            return guarded.getAsync(key).thenCompose(stored -> {
+                int before = stored.flatMap(entry -> StartRecord.of(entry.value()))
+                        .filter(start -> start.occurrence().key().equals(own.key()))
+                        .flatMap(StartRecord::idle)
+                        .map(idle -> Math.min(idle.count(), Integer.MAX_VALUE - 1))
+                        .orElse(0);
+                JobStatus.IdleStarts idle = new JobStatus.IdleStarts(before + 1, ClientLabel.host(), time);
+                return guarded.putAsync(
+                        key, record(own, false, Optional.of(idle)).encoded(), retention(own));
+            });
+        });
+    }
+
+    /** Returns one or two sentences that say why this start does nothing. They contain the text of a record. */
+    public String whyIdle(JobRun success) {
+        String key = occurrence
+                .filter(Occurrence::isScheduled)
+                .map(own -> "for " + utc(own.start()))
+                .orElse("with the key '" + success.key() + "'");
+        String reason = "'" + name + "' has succeeded " + key + ", on " + success.host();
+        if (!isOffSchedule(success)) {
+            return reason;
+        }
+        Occurrence own = occurrence.orElseThrow();
+        Duration early = Duration.ofSeconds(Duration.between(time, own.next()).toSeconds());
+        boolean isNearlyNext = early.compareTo(NEARLY) <= 0
+                && Duration.between(own.start(), time).compareTo(NEARLY.multipliedBy(2)) > 0;
+        return reason + ". Its next time by " + own.describe() + " is " + utc(own.next())
+                + (isNearlyNext
+                        ? ", in " + Durations.format(early) + ": if this clock is behind, correct it or set a tolerance"
+                        : "");
+    }
+
+    /** Logs and counts a start that has found a success under the lock, if it is off its schedule. */
+    public CompletableFuture<Void> found(JobRun success, Lease lease) {
+        if (!isOffSchedule(success)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        turns.log().accept(System.Logger.Level.WARNING, "a call does nothing: the job " + whyIdle(success));
+        return idled(lease);
+    }
+
+    /** Returns a future that completes after all writes so far. */
+    public synchronized CompletableFuture<Void> settled() {
+        return last.copy();
+    }
+
+    private static String utc(Instant time) {
+        String pattern = time.getEpochSecond() % 60 == 0 ? "uuuu-MM-dd HH:mm 'UTC'" : "uuuu-MM-dd HH:mm:ss 'UTC'";
+        return DateTimeFormatter.ofPattern(pattern, Locale.ROOT).format(time.atOffset(ZoneOffset.UTC));
+    }
+
+    private CompletableFuture<?> unlessKnown(Supplier<CompletableFuture<?>> write) {
+        return client.keyValues()
+                .existsAsync(DerivedNames.onceSummary(name))
+                .thenCompose(known -> known
+                        ? CompletableFuture.completedFuture(null)
+                        : write.get().thenRun(() -> {}));
+    }
+
+    private CompletableFuture<?> putFirst(KeyValueStore store, String key, Occurrence own) {
+        return store.atomicPutAsync(
+                key, record(own, false, Optional.empty()).encoded(), KeyValueStore.ABSENT, retention(own));
+    }
+
+    private CompletableFuture<?> replace(StartRecord start) {
+        PutOptions retention = retention(start.occurrence());
+        return Notes.write(
+                client,
+                name,
+                store -> store.putAsync(DerivedNames.onceStart(name), start.encoded(), retention),
+                store -> store.putAsync(DerivedNames.onceStartNote(name), start.encoded(), retention));
+    }
+
+    private StartRecord record(Occurrence own, boolean declared, Optional<JobStatus.IdleStarts> idle) {
+        return new StartRecord(own, ClientLabel.host(), time, declared, Optional.empty(), OptionalInt.empty(), idle);
+    }
+
+    private PutOptions retention(Occurrence own) {
+        return SummaryWriter.retention(own.due(), time);
+    }
+
+    private CompletableFuture<Void> note(boolean warns, Function<Occurrence, CompletableFuture<?>> write) {
+        if (occurrence.isEmpty() || !turns.watched()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> mine = new CompletableFuture<>();
+        CompletableFuture<Void> before;
+        synchronized (this) {
+            before = last;
+            last = mine;
+        }
+        before.thenCompose(done -> Patience.with(
+                        client.backend(),
+                        () -> write.apply(occurrence.get()),
+                        failure -> turns.log()
+                                .accept(
+                                        warns ? System.Logger.Level.WARNING : System.Logger.Level.TRACE,
+                                        "the check of the job '" + name + "' does not know this start: "
+                                                + failure.getMessage())))
+                .whenComplete((done, never) -> mine.complete(null));
+        return mine.copy();
+    }
+}

@@ -1,0 +1,53 @@
+package io.claviger.once;
+
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.internal.Denial;
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.Reasons;
+import io.claviger.kv.KeyValueStore;
+import io.claviger.spi.Callbacks;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Writes records of a job without its lock. The role {@code lock} allows only writes that the record's own lock guards.
+ * Taking the job's lock for them could make another host skip its run, so they have {@linkplain
+ * DerivedNames#onceNotesLock a lock of their own}, which only a client with that role needs.
+ */
+final class Notes {
+    private static final Duration MAX_WAIT = Duration.ofSeconds(5);
+
+    private Notes() {}
+
+    /** Makes a write without a guard, or else, if the role does not allow that, another one under the lock of the notes. */
+    static CompletableFuture<?> write(
+            LockClient client,
+            String job,
+            Function<KeyValueStore, CompletableFuture<?>> unguarded,
+            Function<KeyValueStore, CompletableFuture<?>> guarded) {
+        return unguarded
+                .apply(client.keyValues())
+                .thenRun(() -> {})
+                .exceptionallyCompose(failure -> Reasons.has(failure, Denial.ROLE)
+                        ? underLock(client, job, guarded)
+                        : CompletableFuture.failedFuture(Callbacks.cause(failure)));
+    }
+
+    private static CompletableFuture<Void> underLock(
+            LockClient client, String job, Function<KeyValueStore, CompletableFuture<?>> write) {
+        String name = DerivedNames.onceNotesLock(job);
+        return client.lock(name).acquireAsync(MAX_WAIT).thenCompose(granted -> {
+            Lease lease = granted.orElseThrow(
+                    () -> new RejectedException("the lock '" + name + "' is taken. See: claviger why"));
+            CompletableFuture<Void> written = CompletableFuture.completedFuture(lease)
+                    .thenCompose(held ->
+                            write.apply(client.keyValues().ifHolding(held)).thenRun(() -> {}));
+            return written.exceptionally(failure -> null)
+                    .thenCompose(ended -> lease.releaseAsync().exceptionally(lost -> null))
+                    .thenCompose(released -> written);
+        });
+    }
+}
