@@ -1,6 +1,7 @@
 """Lets the clients of a release and of this checkout take turns at periodic jobs."""
 import json
 from collections.abc import Iterator
+from pathlib import Path
 
 import api_commands
 from place import Place
@@ -23,3 +24,22 @@ def breaks(place: Place, release: Release, url: str) -> Iterator[str]:
         status, out, _ = place.attempt_quickly(place.dist, "once", "check", "--url", url)
         if status != 0 or name not in out:
             yield f"the check of the shared job {name} says: {out}"
+    yield from starts_and_mutes(place, release, url)
+
+
+def starts_and_mutes(place: Place, release: Release, url: str) -> Iterator[str]:
+    """The old client takes neither the record of a failed start nor a mute for a run, and an extra run changes nothing."""
+    def run(dist: Path, *words: str) -> tuple[int, str]:
+        status, out, _ = api_commands.attempt(place, dist, url, "run", "--once-per", "month", "started", *words)
+        return status, out
+
+    count = "--", "printenv", "CLAVIGER_ATTEMPT"
+    failed = run(place.dist, "--", "/none/job")
+    api_commands.attempt(place, place.dist, url, "once", "mute", "started", "--for", "1h").expect(0, "once mute")
+    results = [failed, run(release.dist, *count), run(place.dist, *count), run(place.dist, "--again", "--", "false"),
+               run(release.dist, *count)]
+    if results != [(127, ""), (0, "1\n"), (0, ""), (1, ""), (0, "")]:
+        yield f"the shared job with a failed start: {results}"
+    listed = api_commands.attempt(place, release.dist, url, "once", "ls", "--json", "started").expect(0, "once ls")
+    if [each["state"] for each in json.loads(listed)["runs"]] != ["succeeded"]:
+        yield f"the old client lists the job with a failed start as {listed}"

@@ -105,6 +105,13 @@ class DatabaseE2eTest {
     }
 
     @Test
+    void O25_aDatabaseHasNotifications() throws Exception {
+        String url = install("notified", "--grant", "app");
+        new NotifiedHosts(new ClientOpener(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", "60s"), home)
+                .assertOneMessageForEachChange("backup");
+    }
+
+    @Test
     void aHolderIsShownAndRevoked() throws Exception {
         String url = install("shown", "--grant-admin", "app");
         InJvm hold = start(url, "hold --label billing nightly");

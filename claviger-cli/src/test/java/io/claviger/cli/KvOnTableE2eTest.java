@@ -7,12 +7,14 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.kv.Value;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code claviger kv} on a table of an emulated DynamoDB, in the layout dynalock. */
 @Tag("full")
@@ -76,6 +78,15 @@ class KvOnTableE2eTest {
             assertThat(refused.status()).isEqualTo(2);
             assertThat(refused.err()).contains("the layout dynalock has them");
         }
+    }
+
+    @Test
+    void O25_aTableHasNotifications(@TempDir Path home) throws Exception {
+        new NotifiedHosts(
+                        new ClientOpener(),
+                        Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
+                        home)
+                .assertOneMessageForEachChange("backup");
     }
 
     @Test

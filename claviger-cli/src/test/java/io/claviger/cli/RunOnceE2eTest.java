@@ -76,7 +76,11 @@ class RunOnceE2eTest {
         JobServer.assumeLinuxWith("faketime");
         assertThat(startAt("2030-03-05 06:10 UTC", "30 20 * * *").out()).isEqualTo("2030-03-04T19:30Z\n");
         assertThat(startAt("2030-03-05 19:29:57 UTC", "30 20 * * *").out()).isEqualTo("2030-03-05T19:30Z\n");
-        assertThat(startAt("2030-03-05 23:30 UTC", "30 20 * * *")).isEqualTo(new Program.Result(0, "", ""));
+        Program.Result late = startAt("2030-03-05 23:30 UTC", "30 20 * * *");
+        assertThat(late.status()).isZero();
+        assertThat(late.out()).isEmpty();
+        assertThat(late.err()).contains("has succeeded for 2030-03-05 19:30 UTC");
+        assertThat(startAt("2030-03-05 19:31 UTC", "30 20 * * *")).isEqualTo(new Program.Result(0, "", ""));
     }
 
     @Test
@@ -87,6 +91,24 @@ class RunOnceE2eTest {
         Program.Result waited = startAt("2030-03-05 06:10:50 UTC", "* * * * *");
         assertThat(waited.status()).isEqualTo(123);
         assertThat(waited.err()).contains("job is still taken at its next scheduled time");
+    }
+
+    @Test
+    void O20_aStartAtATerminalSaysWhyItDoesNothing() throws Exception {
+        JobServer.assumeLinuxWith("script");
+        assertThat(host(Map.of(), "true", "--once", "v1").await().status()).isZero();
+        assertThat(atTerminal("--once", "v1")).contains("has succeeded with the key 'v1'", "--again");
+        host(Map.of(), "echo held; exec sleep 600").awaitOut("held");
+        assertThat(atTerminal("--once", "v1", "--no-wait")).contains("has succeeded with the key 'v1'");
+        assertThat(atTerminal("--skip")).contains("skipped: job is taken");
+    }
+
+    private String atTerminal(String... options) throws Exception {
+        String line = String.join(" ", server.wrapper("run", "job", options)) + " false >/dev/null";
+        Program.Result result = start(Map.of("SHELL", "/bin/sh"), List.of("script", "-qec", line, "/dev/null"))
+                .await();
+        assertThat(result.status()).as(result.out()).isZero();
+        return result.out();
     }
 
     /** Starts a daily job in central Europe at a time, and returns its key if it has run. */

@@ -42,7 +42,7 @@ class ScheduledJobsTest {
     void O9_aScheduleRunsOnce_andAnotherZoneWarns() throws Exception {
         assertThat(claviger(0, "run", "--once-per", RARE, "job", "--", "true")).isEmpty();
         assertThat(inZone("Etc/UTC", 0, "run", "--once-per", "\"0\t0  29 2 *\"\r", "job", "--", "false"))
-                .isEmpty();
+                .doesNotContain("WARNING");
         assertThat(inZone("JST-9", 0, "run", "--once-per", RARE, "job", "--", "true"))
                 .contains("WARNING", "in JST-9 here");
     }

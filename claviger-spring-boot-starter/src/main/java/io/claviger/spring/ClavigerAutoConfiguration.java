@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -69,6 +70,11 @@ class ClavigerAutoConfiguration {
     @Bean
     static SchedulingConfigurer clavigerSchedulingConfigurer(StandBys standBys, LockedPostProcessor locks) {
         return standBys.configurer(locks);
+    }
+
+    @Bean
+    static SmartInitializingSingleton clavigerJobDeclarations(LockedPostProcessor locks) {
+        return locks::declareJobs;
     }
 
     @Bean(ShutdownOrder.BEAN)

@@ -3,6 +3,8 @@ package io.claviger.spring;
 import io.claviger.internal.SharedLease;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobStart;
 import io.claviger.once.Once;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
@@ -42,6 +44,9 @@ final class JobCall {
 
     private final Once job;
     private final JobResult result;
+    private final JobStart start;
+    private final boolean hasSchedule;
+    private volatile boolean byScheduler;
 
     /** Completes when the record has its last state, and the share is given up. It never fails. */
     private final CompletableFuture<Void> settled = new CompletableFuture<>();
@@ -54,10 +59,32 @@ final class JobCall {
 
     private CompletableFuture<Boolean> commit = CompletableFuture.completedFuture(true);
 
-    /** Creates a call of a job whose key is fixed. */
-    JobCall(Once job, JobResult result) {
+    /**
+     * Creates a call of a job whose key is fixed.
+     *
+     * @param hasSchedule whether the job is periodic and has {@code @Scheduled}
+     */
+    JobCall(Once job, JobResult result, boolean hasSchedule) {
         this.job = job;
         this.result = result;
+        this.start = JobStart.of(job);
+        this.hasSchedule = hasSchedule;
+    }
+
+    /** Announces the job's schedule in place of a call. It does not wait for the write. */
+    void declare() {
+        start.declared();
+    }
+
+    /** Makes the job known before it asks for its lock. It does not wait for the write. */
+    void announce(boolean isOfScheduler) {
+        byScheduler = isOfScheduler;
+        start.begun();
+    }
+
+    /** Returns the time from the start until the job's next one; empty if it is not periodic. */
+    Optional<Duration> untilNext() {
+        return waitLimit().or(start::untilNext);
     }
 
     String key() {
@@ -97,19 +124,33 @@ final class JobCall {
         }
         return CompletableFuture.completedFuture(shared.lease())
                 .thenCompose(job::begin)
-                .thenAccept(turn -> {
+                .thenCompose(turn -> {
                     if (turn instanceof Attempt attempt) {
                         shared.share();
                         running = new Running(attempt, shared);
-                    } else {
-                        kept = ((Once.Done) turn).run().result();
+                        return CompletableFuture.<Void>completedFuture(null);
                     }
+                    JobRun success = ((Once.Done) turn).run();
+                    kept = success.result();
+                    return explainManualCall(success)
+                            ? CompletableFuture.<Void>completedFuture(null)
+                            : start.found(success, shared.lease());
                 })
                 .whenComplete((begun, failure) -> {
                     if (running == null) {
                         LeaseWork.of(shared).jobs().remove(job.key());
                     }
                 });
+    }
+
+    /** A direct call of a scheduled method is like a start at a terminal: it always says why it does nothing. */
+    private boolean explainManualCall(JobRun success) {
+        boolean isManual = hasSchedule && !byScheduler;
+        if (isManual) {
+            LOG.warn("a call does nothing: the job " + start.whyIdle(success).replaceAll("\\p{Cc}", "?")
+                    + ". For an extra run, call the same work from a method with a plain @Locked of that name");
+        }
+        return isManual;
     }
 
     /** Begins a call with the same lease and key. The record still says "running", which would permit a new attempt. */
@@ -132,6 +173,7 @@ final class JobCall {
     CompletableFuture<Boolean> hasSucceeded() {
         return job.findSuccess().thenApply(success -> {
             kept = success.flatMap(done -> done.run().result());
+            success.ifPresent(done -> explainManualCall(done.run()));
             return success.isPresent();
         });
     }

@@ -7,6 +7,7 @@ import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import java.lang.reflect.Method;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Function;
@@ -27,11 +28,13 @@ final class JobSettings {
     private final Jobs jobs;
     private final int attempts;
     private final JobResult result;
+    private final boolean expected;
 
-    private JobSettings(Jobs jobs, int attempts, JobResult result) {
+    private JobSettings(Jobs jobs, int attempts, JobResult result, boolean expected) {
         this.jobs = jobs;
         this.attempts = attempts;
         this.result = result;
+        this.expected = expected;
     }
 
     /**
@@ -41,9 +44,22 @@ final class JobSettings {
      * @throws IllegalArgumentException if a setting or the return type is not allowed
      */
     static Optional<JobSettings> of(
-            Method method, Locked settings, UnaryOperator<String> placeholders, BeanFactory beans) {
+            Method method,
+            Locked settings,
+            Optional<Duration> tolerance,
+            UnaryOperator<String> placeholders,
+            BeanFactory beans) {
         boolean hasKey = !settings.once().equals(Locked.UNSET);
         boolean hasPeriod = !settings.oncePer().equals(Locked.UNSET);
+        if (tolerance.isPresent() && !hasPeriod) {
+            throw new IllegalArgumentException("'tolerance' needs 'oncePer'");
+        }
+        if (tolerance
+                .filter(time -> time.isZero() || time.compareTo(Occurrence.MAX_TOLERANCE) > 0)
+                .isPresent()) {
+            throw new IllegalArgumentException(
+                    "'tolerance' must be above 0, and up to " + Occurrence.MAX_TOLERANCE.toDays() + "d");
+        }
         if (!hasKey && !hasPeriod) {
             if (settings.attempts() != Once.DEFAULT_ATTEMPTS) {
                 throw new IllegalArgumentException("'attempts' needs 'once' or 'oncePer'");
@@ -61,10 +77,24 @@ final class JobSettings {
         if (settings.attempts() < 1) {
             throw new IllegalArgumentException("'attempts' is " + settings.attempts() + ", but must be at least 1");
         }
-        Jobs jobs = hasKey
-                ? perKey(placeholders.apply(settings.once()), method, beans)
-                : perPeriod(placeholders.apply(settings.oncePer()), method, placeholders, beans);
-        return Optional.of(new JobSettings(jobs, settings.attempts(), new JobResult(method)));
+        if (hasKey) {
+            Jobs jobs = perKey(placeholders.apply(settings.once()), method, beans);
+            return Optional.of(new JobSettings(jobs, settings.attempts(), new JobResult(method), false));
+        }
+        Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(placeholders.apply(settings.oncePer())))
+                .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
+                .map(JobSettings::period);
+        MethodSchedule schedule = new MethodSchedule(method, placeholders, beans, period.isEmpty());
+        return Optional.of(new JobSettings(
+                perPeriod(period, schedule, tolerance),
+                settings.attempts(),
+                new JobResult(method),
+                MethodSchedule.isScheduled(method) && !schedule.isDisabled()));
+    }
+
+    /** Returns whether the job is periodic, and Spring's scheduler should start it. */
+    boolean isExpected() {
+        return expected;
     }
 
     private static Jobs perKey(String template, Method method, BeanFactory beans) {
@@ -79,13 +109,14 @@ final class JobSettings {
         return (client, name, arguments) -> client.once(name, key.of(arguments));
     }
 
-    private static Jobs perPeriod(String text, Method method, UnaryOperator<String> placeholders, BeanFactory beans) {
-        Optional<CalendarPeriod> period = Optional.of(StrayCharacters.remove(text))
-                .filter(word -> !word.equalsIgnoreCase(SCHEDULE))
-                .map(JobSettings::period);
-        MethodSchedule schedule = new MethodSchedule(method, placeholders, beans, period.isEmpty());
-        Function<Clock, Occurrence> current =
-                period.isPresent() ? clock -> schedule.period(period.get(), clock) : schedule::scheduledTime;
+    private static Jobs perPeriod(
+            Optional<CalendarPeriod> period, MethodSchedule schedule, Optional<Duration> tolerance) {
+        Function<Clock, Occurrence> current = period.isPresent()
+                ? clock -> {
+                    Occurrence own = schedule.period(period.get(), clock);
+                    return tolerance.map(own::withTolerance).orElse(own);
+                }
+                : clock -> schedule.scheduledTime(clock, tolerance);
         return (client, name, arguments) ->
                 Once.recurring(client, name, current).withClock(schedule.clock());
     }
@@ -109,6 +140,6 @@ final class JobSettings {
     Supplier<JobCall> calls(LockClient client, String name, boolean watched, @Nullable Object[] arguments) {
         Once counted = jobs.of(client, name, arguments).withAttempts(attempts).withLog(JobCall::log);
         Once job = watched ? counted : counted.unwatched();
-        return () -> new JobCall(job.withCurrentKey(), result);
+        return () -> new JobCall(job.withCurrentKey(), result, expected);
     }
 }

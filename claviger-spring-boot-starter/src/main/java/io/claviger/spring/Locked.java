@@ -27,6 +27,7 @@ import java.lang.annotation.Target;
  *
  * <p><b>Stand-by.</b> If the scheduler calls a {@linkplain #once run-once} method whose lock is taken, the call returns
  * and waits without a thread. The scheduler runs the method again if it has to take over. A shutdown ends this wait.
+ * Without {@link #maxWait}, such a call also outlasts an outage of the backend, for an hour or until its next time.
  *
  * <p><b>Order.</b> Authorization, validation and a retry that names {@link LockBusyException} come before the lock and
  * before a stored result. Other retries, the cache and the transaction run under the lock. For aspects, see
@@ -123,7 +124,8 @@ public @interface Locked {
      * belongs to the latest such time, or to the next one if that is up to 5 s away. It waits until the following time at
      * most, and then gets a {@link LockBusyException}, unless the job has succeeded.
      *
-     * <p>Checks and metrics expect a run in each period, unless the name of the lock has an expression.
+     * <p>Checks and metrics expect a run in each period, unless the name of the lock has an expression. They know a
+     * {@code @Scheduled} method from the start of the application.
      */
     String oncePer() default UNSET;
 
@@ -132,6 +134,12 @@ public @interface Locked {
      * most. If they are used up, the caller gets an {@link AttemptsExhaustedException}.
      */
     int attempts() default Once.DEFAULT_ATTEMPTS;
+
+    /**
+     * How late a run with {@link #oncePer} may start before checks and metrics report the job as overdue, such as
+     * {@code 1h}. By default, that is 5 minutes after a scheduled time, or the end of the period.
+     */
+    String tolerance() default "";
 
     /** The calls that can hold a lock at the same time. */
     enum Mode {

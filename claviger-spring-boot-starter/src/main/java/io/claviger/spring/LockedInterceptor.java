@@ -1,5 +1,6 @@
 package io.claviger.spring;
 
+import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
@@ -59,6 +60,7 @@ final class LockedInterceptor implements MethodInterceptor {
     private static @Nullable Object direct(LockRequest request, Optional<StandBy> scheduled, ProxyMethodInvocation call)
             throws Exception {
         Optional<JobCall> job = request.newJob();
+        job.ifPresent(started -> started.announce(scheduled.isPresent()));
         Optional<SharedLease> ofThread = MethodHold.share(request.part());
         Optional<SharedLease> held = ofThread.or(() -> scheduled
                 .map(StandBy::acquire)
@@ -69,8 +71,15 @@ final class LockedInterceptor implements MethodInterceptor {
             return standsBy ? skipped(job.orElseThrow(), call) : notGranted(request, job, call);
         }
         SharedLease shared = held.get();
-        if (job.isPresent() && !begin(job.get(), shared, ofThread.isPresent())) {
-            return job.get().earlierResult();
+        try {
+            if (job.isPresent() && !begin(job.get(), shared, ofThread.isPresent())) {
+                return job.get().earlierResult();
+            }
+        } catch (ClavigerException failure) {
+            if (scheduled.filter(wait -> wait.outlasts(failure)).isEmpty()) {
+                throw failure;
+            }
+            return skipped(job.orElseThrow(), call);
         }
         if (scheduled.filter(StandBy::isWithdrawn).isPresent()) {
             Callbacks.join(job.orElseThrow().notStarted());

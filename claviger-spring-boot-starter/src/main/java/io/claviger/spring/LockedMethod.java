@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,7 @@ final class LockedMethod {
             this.options = options();
             Optional<Duration> limit = duration(settings.maxWait());
             this.maxWait = settings.skip() && limit.isEmpty() ? Optional.of(Duration.ZERO) : limit;
-            this.job = JobSettings.of(method, settings, placeholders, beans);
+            this.job = JobSettings.of(method, settings, duration(settings.tolerance()), placeholders, beans);
         } catch (IllegalArgumentException wrong) {
             throw new SettingException(place() + ": " + wrong.getMessage(), "Correct the annotation.");
         }
@@ -159,6 +160,20 @@ final class LockedMethod {
     Optional<Duration> maxWait(Optional<JobCall> call) {
         return Stream.concat(maxWait.stream(), call.flatMap(JobCall::waitLimit).stream())
                 .min(Comparator.naturalOrder());
+    }
+
+    /** Returns whether the annotation limits the wait. */
+    boolean hasMaxWait() {
+        return duration(settings.maxWait()).isPresent();
+    }
+
+    /** Tells the check the schedule of a periodic job, so that it notices a scheduler that never fires. */
+    void declare(Supplier<LockClient> client) {
+        if (name.isConstant() && method.getParameterCount() <= (kind == ResultKind.SUSPENDING ? 1 : 0)) {
+            @Nullable Object[] arguments = new Object[method.getParameterCount()];
+            job.filter(JobSettings::isExpected)
+                    .ifPresent(once -> call(client.get(), arguments).newJob().ifPresent(JobCall::declare));
+        }
     }
 
     boolean isJob() {

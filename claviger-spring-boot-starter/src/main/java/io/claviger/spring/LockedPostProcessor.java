@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.Pointcut;
@@ -27,6 +28,7 @@ import org.springframework.util.ClassUtils;
 
 /** Finds the methods with {@link Locked}, and puts their locks around the other advice. {@link AdviceOrder} makes the exceptions. */
 final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProcessor {
+    private final ObjectProvider<LockClient> client;
     private final Map<Class<?>, Map<Method, LockedMethod>> methods = new ConcurrentHashMap<>();
     private final Set<String> jobTasks = ConcurrentHashMap.newKeySet();
 
@@ -37,6 +39,7 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
     private final Optional<Advisor> innermost;
 
     LockedPostProcessor(ObjectProvider<LockClient> client, ConfigurableListableBeanFactory beans) {
+        this.client = client;
         this.beans = beans;
         this.advisor = new DefaultPointcutAdvisor(
                 new LockedMethods(method -> true), new LockedInterceptor(this::methodOf, client::getObject));
@@ -69,6 +72,18 @@ final class LockedPostProcessor extends AbstractBeanFactoryAwareAdvisingPostProc
                 .flatMap(method -> Stream.of(method, ClassUtils.getInterfaceMethodIfPossible(method, type)))
                 .flatMap(method -> ScheduledStart.taskNames(method, proxy.getClass()))
                 .forEach(jobTasks::add);
+    }
+
+    /** Tells the check the schedules of all periodic jobs. It does not wait for the writes. */
+    void declareJobs() {
+        methods.values().stream().flatMap(ofType -> ofType.values().stream()).forEach(method -> {
+            try {
+                method.declare(client::getObject);
+            } catch (RuntimeException failed) {
+                // The job's call will fail in the same way. That must not keep the application from starting.
+                LogFactory.getLog(Locked.class).warn("the check does not know a job: " + failed.getMessage());
+            }
+        });
     }
 
     /** Returns whether a task of the scheduler calls a run-once method. */

@@ -5,6 +5,7 @@ import io.claviger.once.Occurrence;
 import io.claviger.once.Timetable;
 import java.lang.reflect.Method;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -78,6 +79,11 @@ final class MethodSchedule {
                 .isEmpty();
     }
 
+    /** Returns whether {@code "-"} has turned off all its cron expressions. */
+    boolean isDisabled() {
+        return disabled && crons.isEmpty();
+    }
+
     private void add(String text, Optional<ZoneId> zone, String scheduler) {
         if (text.equals(Scheduled.CRON_DISABLED)) {
             disabled = true;
@@ -105,12 +111,12 @@ final class MethodSchedule {
     }
 
     /** Returns the scheduled time that a call belongs to. */
-    Occurrence scheduledTime(Clock clock) {
+    Occurrence scheduledTime(Clock clock, Optional<Duration> tolerance) {
         if (crons.isEmpty()) {
             throw new IllegalArgumentException(
                     "oncePer = \"schedule\" has no key, because 'cron' of @Scheduled is disabled with \"-\"");
         }
-        return timetable().at(clock.instant());
+        return timetable().at(clock.instant(), tolerance);
     }
 
     /** Returns the period of a call, or of the scheduled time just after it. Periods without such a time are not due. */

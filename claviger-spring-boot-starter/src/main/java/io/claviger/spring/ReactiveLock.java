@@ -150,6 +150,7 @@ final class ReactiveLock {
     }
 
     private void take(LeaseTurns turns, CompletableFuture<Optional<SharedLease>> granted) {
+        job.ifPresent(started -> started.announce(scheduled.isPresent()));
         CompletableFuture<Optional<SharedLease>> turn =
                 scheduled.map(this::turnOf).orElseGet(() -> turns.take(part, lock, method.maxWait(job)));
         CompletableFuture<Optional<SharedLease>> ready = turn.thenCompose(this::beginJob);
@@ -180,8 +181,18 @@ final class ReactiveLock {
 
     private CompletableFuture<Optional<SharedLease>> beginJob(Optional<SharedLease> held) {
         return job.isPresent() && held.isPresent()
-                ? job.get().begin(held.get()).thenApply(recorded -> held)
+                ? job.get()
+                        .begin(held.get())
+                        .exceptionallyCompose(this::unlessOutlasted)
+                        .thenApply(recorded -> held)
                 : CompletableFuture.completedFuture(held);
+    }
+
+    /** A scheduled call then ends without an attempt, and its stand-by asks again. */
+    private CompletableFuture<Void> unlessOutlasted(Throwable failure) {
+        return scheduled.filter(wait -> wait.outlasts(Callbacks.cause(failure))).isPresent()
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedFuture(failure);
     }
 
     /** Reports the end of the work to the job. The future never fails. */

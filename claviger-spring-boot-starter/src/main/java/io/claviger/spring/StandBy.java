@@ -1,13 +1,16 @@
 package io.claviger.spring;
 
+import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
+import io.claviger.once.Outage;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * background. When that wait ends and the job has not succeeded, the scheduler runs the same task again, and that call
  * continues with the key and the outcome of the wait. So a take-over has the thread, the advice, the observation and
  * the error handler of any other start, and this class never records an attempt.
+ *
+ * <p>During an outage of the backend, the request is repeated in the background in the same way (O21).
  */
 final class StandBy {
     /** How long a grant waits for a thread of the scheduler. After that, an idle instance should get the lock. */
@@ -38,6 +43,8 @@ final class StandBy {
     private final Consumer<StandBy> scheduler;
     private final Optional<Duration> maxWait;
     private final long startNanos;
+    private final Optional<Outage> outage;
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     /** Whether a shutdown ends this call. An earlier start that finds its lock free is running work, and goes on. */
     private volatile boolean endsAtShutdown;
@@ -66,6 +73,7 @@ final class StandBy {
         this.scheduler = scheduler;
         this.maxWait = request.method().maxWait(Optional.of(job));
         this.startNanos = backend.time().nanoTime();
+        this.outage = request.method().hasMaxWait() ? Optional.empty() : Optional.of(new Outage(job.untilNext()));
         this.endsAtShutdown = isInShutdown;
     }
 
@@ -132,17 +140,22 @@ final class StandBy {
             DistributedLock lock = request.lock();
             Optional<Lease> granted = Callbacks.join(cancellable(lock.tryAcquireAsync()));
             if (granted.isEmpty()) {
-                Optional<Duration> left =
-                        maxWait.map(limit -> limit.minusNanos(backend.time().nanoTime() - startNanos));
-                timedOut =
-                        left.filter(time -> time.isNegative() || time.isZero()).isPresent();
+                Optional<Duration> left = timeLeft();
+                timedOut = left.filter(Duration::isZero).isPresent();
                 if (!timedOut) {
+                    LOG.debug("the job " + job + " stands by, because its lock is taken");
                     await(lock, left);
                     waits = true;
                 }
             }
             return granted;
         } catch (CancellationException byShutdown) {
+            return Optional.empty();
+        } catch (ClavigerException failed) {
+            waits = askAgainLater(failed);
+            if (!waits) {
+                throw failed;
+            }
             return Optional.empty();
         } finally {
             if (!waits) {
@@ -153,7 +166,6 @@ final class StandBy {
 
     private void await(DistributedLock lock, Optional<Duration> limit) {
         endsAtShutdown = true;
-        LOG.debug("the job " + job + " stands by, because its lock is taken");
         CompletableFuture<Optional<Lease>> answer = limit.isPresent()
                 ? cancellable(lock.acquireAsync(limit.get()))
                 : cancellable(lock.acquireAsync()).thenApply(Optional::of);
@@ -161,11 +173,67 @@ final class StandBy {
             if (failed == null) {
                 answered(granted);
             } else {
-                failure = Callbacks.cause(failed);
-                standBys.remove(this);
-                resume();
+                waitFailed(Callbacks.cause(failed));
             }
         });
+    }
+
+    private void waitFailed(Throwable cause) {
+        if (!askAgainLater(cause)) {
+            failure = cause;
+            standBys.remove(this);
+            resume();
+        }
+    }
+
+    /** Returns whether the job stands by again, because an outage has kept a call with the lock from recording its attempt. */
+    boolean outlasts(Throwable cause) {
+        if (!standBys.add(this)) {
+            // A later start with the same key stands by already.
+            return outage.isPresent() && Outage.mayCause(cause);
+        }
+        boolean waits = askAgainLater(cause);
+        if (!waits) {
+            standBys.remove(this);
+        }
+        return waits;
+    }
+
+    private boolean askAgainLater(Throwable cause) {
+        Optional<Duration> pause = outage.filter(rules -> Outage.mayCause(cause) && !isWithdrawn())
+                .flatMap(rules -> rules.pause(elapsed()));
+        if (pause.isEmpty()) {
+            return false;
+        }
+        if (!warned.getAndSet(true)) {
+            LOG.warn("the job " + job + " waits for the end of an outage: " + cause.getMessage());
+        }
+        endsAtShutdown = true;
+        backend.time()
+                .schedule(
+                        () -> Callbacks.run(backend.executor(), this::askAgain),
+                        pause.get().toNanos());
+        return true;
+    }
+
+    private void askAgain() {
+        if (isWithdrawn()) {
+            withdraw();
+            return;
+        }
+        try {
+            await(request.lock(), timeLeft());
+        } catch (RuntimeException refused) {
+            waitFailed(refused);
+        }
+    }
+
+    private Duration elapsed() {
+        return Duration.ofNanos(backend.time().nanoTime() - startNanos);
+    }
+
+    private Optional<Duration> timeLeft() {
+        return maxWait.map(limit -> limit.minus(elapsed())).map(left -> left.isNegative() ? Duration.ZERO : left);
     }
 
     private <T> CompletableFuture<T> cancellable(CompletableFuture<T> asked) {

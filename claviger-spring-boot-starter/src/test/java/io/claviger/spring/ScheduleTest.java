@@ -200,7 +200,9 @@ class ScheduleTest {
     @Test
     void O11_aNameWithAnExpressionIsNotWatched() {
         jobs.report(7);
-        assertThat(JobRuns.of(client).check(beans.now)).isEmpty();
+        assertThat(JobRuns.of(client).check(beans.now))
+                .extracting(job -> job.name())
+                .containsExactly("job");
         assertThat(JobRuns.of(client).check("report/7", beans.now)).isPresent();
     }
 

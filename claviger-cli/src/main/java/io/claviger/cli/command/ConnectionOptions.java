@@ -80,6 +80,11 @@ public final class ConnectionOptions {
         return password.map(ConnectionOptions::password).or(() -> passwordRead);
     }
 
+    /** Returns whether the user has limited the time for connecting. */
+    public boolean hasConnectTimeout() {
+        return connectTimeout.isPresent();
+    }
+
     /** Returns whether an option asks for TLS. The URL can ask for it too. */
     boolean isTls() {
         return tls.orElse(tlsCa.isPresent() || tlsCert.isPresent());

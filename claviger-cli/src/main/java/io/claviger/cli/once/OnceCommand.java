@@ -7,7 +7,7 @@ import io.claviger.cli.options.Command;
 @Command(
         name = "once",
         header = {
-            "Check or list run-once jobs, or let a job run again.",
+            "Check, list or mute run-once jobs, or let a job run again.",
             "",
             "  claviger run --once v42 migrate -- ./migrate.sh    start such a job",
             "  claviger once check",
@@ -16,5 +16,5 @@ import io.claviger.cli.options.Command;
             ""
         },
         usage = "claviger once COMMAND",
-        subcommands = {OnceCheckCommand.class, OnceListCommand.class, OnceForgetCommand.class})
+        subcommands = {OnceCheckCommand.class, OnceListCommand.class, OnceMuteCommand.class, OnceForgetCommand.class})
 public final class OnceCommand extends GroupCommand {}

@@ -35,9 +35,13 @@ abstract class RunsCommand extends CliCommand {
         return true;
     }
 
+    final Connection connection() {
+        return Connection.of(connection, name());
+    }
+
     /** Connects, and returns the exit status of the work. */
     final int withRuns(ToIntFunction<JobRuns> work) {
-        Connection place = Connection.of(connection, name());
+        Connection place = connection();
         Connection.Opener opener = context.opener();
         try (LockClient client = onlyReads() ? opener.openReader(place) : opener.open(place)) {
             try {

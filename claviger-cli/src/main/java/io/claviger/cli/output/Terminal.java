@@ -53,6 +53,22 @@ public final class Terminal {
         return size(environment).map(Size::columns).orElse(Table.UNLIMITED);
     }
 
+    /** Returns whether standard output or standard error is a terminal, so that a person sees the command. */
+    public static boolean isWatched() {
+        try {
+            return new ProcessBuilder("/bin/sh", "-c", "test -t 1 || test -t 2")
+                            .inheritIO()
+                            .start()
+                            .waitFor()
+                    == 0;
+        } catch (IOException none) {
+            return false;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
     /** Returns whether standard input is a terminal, so that the user can be asked. */
     public static boolean isInput() {
         return answer(new ProcessBuilder("/bin/sh", "-c", "test -t 0").redirectInput(ProcessBuilder.Redirect.INHERIT))

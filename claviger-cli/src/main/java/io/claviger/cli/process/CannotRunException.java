@@ -70,6 +70,11 @@ public final class CannotRunException extends Exception {
         return status > NOT_FOUND;
     }
 
+    /** Returns whether the command itself is the cause, and neither a signal nor the end of the lock. */
+    public boolean isOfCommand() {
+        return status == NOT_FOUND || status == NOT_EXECUTABLE;
+    }
+
     /** Returns the exit status: 127 if there is no such program, 126 if it cannot be run. */
     public int status() {
         return status;

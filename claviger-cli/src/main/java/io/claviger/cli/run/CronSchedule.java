@@ -142,6 +142,36 @@ final class CronSchedule {
     }
 
     /**
+     * Reads one schedule, or several with semicolons between them.
+     *
+     * @throws IllegalArgumentException with the rest of a sentence whose subject is the list
+     */
+    static List<CronSchedule> parseList(String typed) {
+        List<String> texts = Stream.of(typed.split(";", -1))
+                .map(Timetable::normalized)
+                .distinct()
+                .toList();
+        if (String.join("; ", texts).length() > MAX_LENGTH) {
+            throw new IllegalArgumentException("has more than " + MAX_LENGTH + " characters. Use ranges and steps");
+        }
+        if (texts.contains("")) {
+            throw new IllegalArgumentException("has an empty schedule. Write a semicolon only between two schedules");
+        }
+        return texts.stream()
+                .map(text -> {
+                    try {
+                        return parse(text);
+                    } catch (IllegalArgumentException wrong) {
+                        throw texts.size() == 1
+                                ? wrong
+                                : new IllegalArgumentException(
+                                        "contains " + LockWords.quoted(text) + ", which " + wrong.getMessage(), wrong);
+                    }
+                })
+                .toList();
+    }
+
+    /**
      * Reads five fields, or a nickname such as {@code @daily}.
      *
      * @throws IllegalArgumentException with the rest of a sentence whose subject is the schedule
@@ -149,8 +179,9 @@ final class CronSchedule {
     static CronSchedule parse(String typed) {
         String text = Timetable.normalized(typed);
         String[] fields = text.split(" ", -1);
-        if (text.length() > MAX_LENGTH) {
-            throw new IllegalArgumentException("has more than " + MAX_LENGTH + " characters. Use ranges and steps");
+        if (text.startsWith("@every")) {
+            throw new IllegalArgumentException("has no fixed times, so hosts cannot agree on its runs. Give the"
+                    + " scheduler and this option five fields, such as '*/15 * * * *'");
         }
         if (text.startsWith("@")) {
             throw new IllegalArgumentException(
@@ -176,7 +207,16 @@ final class CronSchedule {
 
     /** Returns the times of this schedule in a zone. */
     Timetable in(String zone, Function<Instant, ZoneOffset> offsets) {
-        return new Timetable(List.of(new Timetable.Line(text, this::following, offsets)), zone);
+        return allIn(List.of(this), zone, offsets);
+    }
+
+    /** Returns the times of several schedules in a zone. */
+    static Timetable allIn(List<CronSchedule> schedules, String zone, Function<Instant, ZoneOffset> offsets) {
+        return new Timetable(
+                schedules.stream()
+                        .map(schedule -> new Timetable.Line(schedule.text, schedule::following, offsets))
+                        .toList(),
+                zone);
     }
 
     private LocalDateTime following(LocalDateTime time) {
@@ -189,7 +229,8 @@ final class CronSchedule {
             }
             minute = minutesOfDay.nextSetBit(0);
         }
-        throw new IllegalArgumentException("never fires: its month does not have that day of the month");
+        throw new IllegalArgumentException(
+                "never fires: its month does not have that day of the month. A job that is only started by hand needs no --once-per");
     }
 
     private boolean matches(LocalDate date) {

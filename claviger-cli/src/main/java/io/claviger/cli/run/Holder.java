@@ -20,6 +20,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.internal.Reasons;
+import io.claviger.once.Outage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -68,6 +69,9 @@ final class Holder implements AutoCloseable {
     /** The message of the last request, if it failed in a way that allows another. */
     private Optional<String> uncertain = Optional.empty();
 
+    /** Whether that failure allows another request only in an outage. */
+    private boolean unreachable;
+
     /** @param say prints a line for the user */
     Holder(LockSelection selection, Connection connection, CliContext context, Consumer<String> say) {
         this.selection = selection;
@@ -99,7 +103,8 @@ final class Holder implements AutoCloseable {
 
     /**
      * Connects and takes all the locks. If a lease is lost meanwhile or ends too soon, releases all of them and asks
-     * again. The wait limit stays the same. This happens if the server or this host stood still for a while.
+     * again. The wait limit stays the same. This happens if the server or this host stood still for a while. A
+     * scheduled start also asks again during an outage.
      *
      * <p><b>Blocks</b> until the locks are held. A signal withdraws the request.
      *
@@ -109,6 +114,7 @@ final class Holder implements AutoCloseable {
     MultiLease acquire(Check check) throws EndedException, InterruptedException {
         context.signals().accept(kind -> events.add(new HolderEvent.Signalled(kind)));
         long start = System.nanoTime();
+        int problems = 0;
         for (int requests = 1; ; requests++) {
             Duration elapsed = Duration.ofNanos(requests == 1 ? 0 : System.nanoTime() - start);
             Optional<MultiLease> leases = request(selection.waitLimit().map(limit -> limit.minus(elapsed)));
@@ -116,15 +122,50 @@ final class Holder implements AutoCloseable {
                 return leases.get();
             }
             giveBackUnused();
+            if (outlastsOutages() && pauseInOutage()) {
+                continue;
+            }
             String problem = isOnTable()
                     ? uncertain.map(TerminalText::of).orElse("the table did not respond in time")
                     : "the server did not respond in time";
-            if (requests == MAX_REQUESTS) {
+            if (++problems == MAX_REQUESTS) {
                 say.accept(problem + ", " + MAX_REQUESTS + " times in a row. Giving up");
                 throw new EndedException(ExitCodes.LOST);
             }
             say.accept(problem + ". Asking for " + selection.quoted() + " again");
         }
+    }
+
+    private boolean outlastsOutages() {
+        return selection.job().filter(StartedJob::outlastsOutages).isPresent();
+    }
+
+    /** Returns whether {@link #acquire} asks again after a failure of its check, because an outage may have caused it. */
+    boolean outlasts(Throwable failure) {
+        boolean outlasts = Outage.mayCause(failure) && outlastsOutages();
+        if (outlasts) {
+            uncertain = Optional.ofNullable(failure.getMessage());
+            unreachable = failure instanceof UnavailableException;
+        }
+        return outlasts;
+    }
+
+    /** Returns false if the time for an outage has passed. It prints nothing before that, because cron mails all output. */
+    private boolean pauseInOutage() throws EndedException, InterruptedException {
+        Optional<Duration> pause = selection.job().flatMap(StartedJob::pauseInOutage);
+        if (pause.isEmpty() && !unreachable) {
+            return false;
+        }
+        if (pause.isEmpty()) {
+            say.accept("not started, because an outage has lasted for " + Durations.format(Outage.LIMIT)
+                    + " or until the job's next time: "
+                    + TerminalText.of(uncertain.orElse("no response came in time")));
+            throw new EndedException(ExitCodes.NO_SERVER);
+        }
+        if (events.poll(pause.get().toMillis(), TimeUnit.MILLISECONDS) instanceof HolderEvent.Signalled signalled) {
+            throw new EndedException(signalled.signal().status());
+        }
+        return true;
     }
 
     /**
@@ -133,6 +174,7 @@ final class Holder implements AutoCloseable {
      */
     private Optional<MultiLease> request(Optional<Duration> limit) throws EndedException, InterruptedException {
         uncertain = Optional.empty();
+        unreachable = false;
         Thread asking = new Thread(() -> ask(limit), "acquire");
         asking.setDaemon(true);
         asking.start();
@@ -151,18 +193,24 @@ final class Holder implements AutoCloseable {
             throw new EndedException(signalled.signal().status());
         }
         if (event instanceof HolderEvent.Failed failed) {
-            if (failed.failure() instanceof LeaseLostException || failed.failure() instanceof IndeterminateException) {
+            if (failed.failure() instanceof LeaseLostException
+                    || failed.failure() instanceof IndeterminateException
+                    || outlasts(failed.failure())) {
                 uncertain = Optional.ofNullable(failed.failure().getMessage());
                 return Optional.empty();
             }
             throw failed(failed.failure());
         }
-        if (event instanceof HolderEvent.Done) {
+        if (event instanceof HolderEvent.Done done) {
+            selection.job().ifPresent(job -> job.foundSuccess(done.success(), Optional.empty()));
             throw new EndedException(0);
         }
         Optional<MultiLease> granted = ((HolderEvent.Answered) event).leases();
         if (granted.isEmpty()) {
             if (selection.skips()) {
+                if (Terminal.isWatched()) {
+                    say.accept("skipped: " + NotGranted.line(selection, connection, context.opener(), client()));
+                }
                 throw new EndedException(0);
             }
             say.accept(NotGranted.line(selection, connection, context.opener(), client()));
@@ -199,12 +247,18 @@ final class Holder implements AutoCloseable {
                 return;
             }
             MultiLock locks = selection.of(opened);
+            Optional<StartedJob> job = selection.job();
+            job.ifPresent(started -> started.begin(client()));
             Optional<MultiLease> granted = limit.isPresent()
                     ? locks.acquire(limit.get().isNegative() ? Duration.ZERO : limit.get())
                     : Optional.of(locks.acquire());
             unused = granted.orElse(null);
-            boolean done = granted.isEmpty() && !selection.skips() && selection.isDone(opened);
-            events.add(done ? new HolderEvent.Done() : new HolderEvent.Answered(granted));
+            Optional<StartedJob> refused = job.filter(started -> granted.isEmpty());
+            refused.ifPresent(StartedJob::gaveUp);
+            events.add(refused.filter(started -> !selection.skips())
+                    .flatMap(StartedJob::findSuccess)
+                    .<HolderEvent>map(HolderEvent.Done::new)
+                    .orElse(new HolderEvent.Answered(granted)));
         } catch (InterruptedException e) {
             // Only a signal interrupts this thread. The main thread has handled the signal and does not wait for an
             // answer.

@@ -4,6 +4,7 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.MultiLease;
 import io.claviger.cli.process.Signals;
+import io.claviger.once.JobRun;
 import java.util.Optional;
 
 /**
@@ -20,7 +21,7 @@ sealed interface HolderEvent {
     record Answered(Optional<MultiLease> leases) implements HolderEvent {}
 
     /** The lock was not granted, but its run-once job has succeeded. */
-    record Done() implements HolderEvent {}
+    record Done(JobRun success) implements HolderEvent {}
 
     /** The request for the locks failed. */
     record Failed(RuntimeException failure) implements HolderEvent {}

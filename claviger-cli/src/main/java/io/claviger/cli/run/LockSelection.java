@@ -38,7 +38,7 @@ public record LockSelection(
 
     private record Pooled(List<String> items) implements Kind {}
 
-    private record OneTime(OncePlan plan) implements Kind {}
+    private record OneTime(StartedJob job) implements Kind {}
 
     /**
      * Checks the names and the options.
@@ -46,10 +46,7 @@ public record LockSelection(
      * @throws BadOptionException if a name or a value is invalid, or two values contradict each other
      */
     static LockSelection of(List<String> names, LockingOptions options) {
-        LockNames.check(names);
-        for (String name : names) {
-            options.literal.check(name);
-        }
+        checkNames(names, options);
         return new LockSelection(
                 List.copyOf(names),
                 waitLimit(options.waiting),
@@ -58,23 +55,33 @@ public record LockSelection(
                 options(options));
     }
 
-    /** Returns this selection as the lock of a run-once job. */
-    LockSelection forJob(OncePlan plan) {
-        Optional<Duration> shorter =
-                Stream.concat(waitLimit.stream(), plan.waitLimit().stream()).min(Comparator.naturalOrder());
-        return new LockSelection(names, shorter, skips, new OneTime(plan), options);
+    /** @throws BadOptionException if a name is invalid, or looks like a mistake */
+    static void checkNames(List<String> names, LockingOptions options) {
+        LockNames.check(names);
+        for (String name : names) {
+            options.literal.check(name);
+        }
+    }
+
+    /** Returns this selection as the lock of a run-once job. An extra run is never skipped. */
+    LockSelection forJob(StartedJob job, boolean hasWaitOption) {
+        boolean again = job.plan().again();
+        Optional<Duration> shorter = Stream.concat(
+                        waitLimit.filter(limit -> hasWaitOption || !again).stream(), job.plan().waitLimit().stream())
+                .min(Comparator.naturalOrder());
+        return new LockSelection(names, shorter, skips && !again, new OneTime(job), options);
     }
 
     /** Returns whether the wait ends because the next run of a job is due. */
     boolean waitsUntilNextRun() {
         return kind instanceof OneTime once
                 && waitLimit.isPresent()
-                && waitLimit.equals(once.plan().waitLimit());
+                && waitLimit.equals(once.job().plan().waitLimit());
     }
 
-    /** Returns whether the lock is not needed any more: it is that of a run-once job that has succeeded. <b>May block.</b> */
-    boolean isDone(LockClient client) {
-        return kind instanceof OneTime once && once.plan().hasSucceeded(client);
+    /** Returns the run-once job that the lock is for. */
+    Optional<StartedJob> job() {
+        return kind instanceof OneTime once ? Optional.of(once.job()) : Optional.empty();
     }
 
     /** Returns all the locks, combined into one. */
@@ -89,7 +96,7 @@ public record LockSelection(
         } else if (kind instanceof Pooled pool) {
             lock = name -> client.pool(name, pool.items(), options).asLock();
         } else if (kind instanceof OneTime once) {
-            lock = name -> once.plan().of(client).withOptions(options).lock();
+            lock = name -> once.job().plan().of(client).withOptions(options).lock();
         } else {
             lock = name -> client.lock(name, options);
         }

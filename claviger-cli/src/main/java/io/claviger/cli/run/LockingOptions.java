@@ -52,6 +52,11 @@ final class LockingOptions {
         @Option(name = "--at-least", label = "10m", description = "keep the lock for at least this long")
         Optional<Duration> atLeast = Optional.empty();
 
+        /** Returns whether an option limits the wait. */
+        boolean isLimited() {
+            return noWait || limit.isPresent();
+        }
+
         /** Returns whether a taken lock ends the command silently, with status 0. */
         boolean skips() {
             return false;

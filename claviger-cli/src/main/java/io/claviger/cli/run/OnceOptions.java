@@ -2,11 +2,15 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.command.LiteralOption;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
+import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
+import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,11 +18,15 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The options that make a command a run-once job, and their rules. */
-@Heading("Succeed once, on one of several hosts")
+@Heading(OnceOptions.HEADING)
 final class OnceOptions {
     /** The variables of these options. */
-    static final List<String> VARIABLES = List.of("CLAVIGER_ONCE", "CLAVIGER_ONCE_PER", "CLAVIGER_ATTEMPTS");
+    static final List<String> VARIABLES =
+            List.of("CLAVIGER_ONCE", "CLAVIGER_ONCE_PER", "CLAVIGER_ATTEMPTS", "CLAVIGER_TOLERANCE");
 
+    static final String HEADING = "Succeed once, on one of several hosts";
+
+    private static final String TOLERANCE = "--tolerance";
     private static final String ONCE = "--once";
     private static final String ONCE_PER = PeriodOption.NAME;
 
@@ -34,6 +42,20 @@ final class OnceOptions {
 
     @Option(name = "--attempts", label = "3", description = "attempts of all hosts together (then status 121)")
     private Optional<Integer> attempts = Optional.empty();
+
+    @Option(name = TOLERANCE, label = "1h", description = "how late the scheduler may start it (default 5m)")
+    private Optional<Duration> tolerance = Optional.empty();
+
+    @OptionGroup
+    private final Extra extra = new Extra();
+
+    /** A forgotten variable would repeat the job on every host. */
+    @CommandLineOnly
+    @Heading(HEADING)
+    static final class Extra {
+        @Option(name = "--again", description = "run it once more. In a crontab, it would run on every host")
+        boolean again;
+    }
 
     /** Explains a missing name if the shell may have dropped an empty value. Returns empty without these options. */
     Optional<String> missingName() {
@@ -52,6 +74,7 @@ final class OnceOptions {
      */
     Optional<OncePlan> plan(
             List<String> names, LockingOptions locking, Map<String, String> environment, Consumer<String> say) {
+        tolerance.ifPresent(this::checkTolerance);
         if (key.isEmpty() && period.isEmpty()) {
             checkUnused(environment);
             return Optional.empty();
@@ -77,12 +100,13 @@ final class OnceOptions {
         key.filter(text -> text.matches("([-\\d*,/]+ +){3}\\S+ +\\S+|@[a-z]+ly") && text.matches(".*[*@].*"))
                 .ifPresent(text -> say.accept("WARNING: with the key " + LockWords.quoted(text)
                         + ", the job runs once, and never again. For a schedule, write --once-per"));
-        Optional<OncePlan.Period> current = period.map(word -> PeriodOption.current(word, environment, say));
+        Optional<OncePlan.Period> current = period.map(word -> PeriodOption.current(word, tolerance, environment, say));
         OncePlan plan = new OncePlan(
                 names.get(0),
                 current.map(now -> now.occurrence().key()).orElseGet(key::orElseThrow),
                 current,
-                attempts.orElse(Once.DEFAULT_ATTEMPTS));
+                attempts.orElse(Once.DEFAULT_ATTEMPTS),
+                extra.again);
         try {
             Once.check(plan.name(), plan.key());
         } catch (IllegalArgumentException invalid) {
@@ -101,6 +125,21 @@ final class OnceOptions {
         }
         if (attempts.isPresent()) {
             throw new BadOptionException("--attempts", "needs --once or --once-per as well");
+        }
+        if (extra.again) {
+            throw new BadOptionException(
+                    "--again", "needs --once or --once-per. Without them, the command always runs");
+        }
+    }
+
+    private void checkTolerance(Duration time) {
+        if (period.isEmpty()) {
+            throw new BadOptionException(TOLERANCE, "needs --once-per as well");
+        }
+        if (time.isZero() || time.compareTo(Occurrence.MAX_TOLERANCE) > 0) {
+            throw new BadOptionException(
+                    TOLERANCE,
+                    "must be above 0, and up to " + Occurrence.MAX_TOLERANCE.toDays() + "d. Write a time such as 1h");
         }
     }
 

@@ -1,9 +1,6 @@
 package io.claviger.cli.run;
 
-import io.claviger.ClavigerException;
 import io.claviger.LockClient;
-import io.claviger.once.JobRun;
-import io.claviger.once.JobRuns;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import java.time.Duration;
@@ -14,8 +11,9 @@ import java.util.Optional;
  * A run-once job with the key that it had at the start of the command.
  *
  * @param period the source of the key; empty if the user has chosen the key
+ * @param again whether this is an extra run
  */
-record OncePlan(String name, String key, Optional<Period> period, int attempts) {
+record OncePlan(String name, String key, Optional<Period> period, int attempts, boolean again) {
     /** The occurrence that the start of the command belongs to, and that start by the host's clock. */
     record Period(Occurrence occurrence, Instant start) {}
 
@@ -30,20 +28,9 @@ record OncePlan(String name, String key, Optional<Period> period, int attempts) 
      * @throws UnsupportedOperationException if the backend has no records
      */
     Once of(LockClient client) {
-        return period.map(current -> Once.recurring(client, name, clock -> current.occurrence()))
+        Once job = period.map(current -> Once.recurring(client, name, clock -> current.occurrence()))
                 .orElseGet(() -> client.once(name, key))
                 .withAttempts(attempts);
-    }
-
-    /** Returns whether the job is known to have succeeded. <b>Blocks</b> for the record, and needs no lock. */
-    boolean hasSucceeded(LockClient client) {
-        try {
-            return JobRuns.of(client)
-                    .get(name, key)
-                    .filter(run -> run.state() == JobRun.State.SUCCEEDED)
-                    .isPresent();
-        } catch (ClavigerException unknown) {
-            return false;
-        }
+        return again ? job.again() : job;
     }
 }

@@ -8,7 +8,9 @@ import io.claviger.internal.StrayCharacters;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Timetable;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.HashMap;
@@ -17,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Reads the value of {@code --once-per}, and finds the occurrence that the start of the command belongs to. */
@@ -51,19 +54,25 @@ final class PeriodOption {
      * @param say prints a warning
      * @throws BadOptionException if the value or the time zone is wrong
      */
-    static OncePlan.Period current(String text, Map<String, String> environment, Consumer<String> say) {
+    static OncePlan.Period current(
+            String text, Optional<Duration> tolerance, Map<String, String> environment, Consumer<String> say) {
         if (!isSchedule(text)) {
-            return ofCalendar(period(text), environment, say);
+            OncePlan.Period period = ofCalendar(period(text), environment, say);
+            return new OncePlan.Period(
+                    tolerance.map(period.occurrence()::withTolerance).orElse(period.occurrence()), period.start());
         }
         try {
-            return ofSchedule(CronSchedule.parse(text), environment, say);
+            return ofSchedules(CronSchedule.parseList(text), tolerance, environment, say);
         } catch (IllegalArgumentException | UnsupportedOperationException wrong) {
             throw new BadOptionException(NAME, StrayCharacters.quoted(text) + " " + wrong.getMessage());
         }
     }
 
-    private static OncePlan.Period ofSchedule(
-            CronSchedule schedule, Map<String, String> environment, Consumer<String> say) {
+    private static OncePlan.Period ofSchedules(
+            List<CronSchedule> schedules,
+            Optional<Duration> tolerance,
+            Map<String, String> environment,
+            Consumer<String> say) {
         ZonedDateTime now = now(environment);
         missingZone(now, environment).ifPresent(zone -> {
             throw new BadOptionException("TZ names the time zone " + zone
@@ -71,13 +80,20 @@ final class PeriodOption {
         });
         HostZone zone = new HostZone(environment);
         Instant start = now.toInstant();
-        Occurrence current = schedule.in(zone.name(), zone::offsetAt).at(start);
-        schedule.otherReading()
-                .filter(other -> !other.in("", zone::offsetAt).at(start).key().equals(current.key()))
-                .ifPresent(
-                        other -> say.accept(
-                                "WARNING: this start counts for " + current.key() + ": as in cron, both day fields"
-                                        + " must match if one begins with *. If your scheduler needs only one, write a range such as 1-31/2 for */2"));
+        Occurrence current =
+                CronSchedule.allIn(schedules, zone.name(), zone::offsetAt).at(start, tolerance);
+        List<CronSchedule> others = schedules.stream()
+                .map(schedule -> schedule.otherReading().orElse(schedule))
+                .toList();
+        if (!others.equals(schedules)
+                && !CronSchedule.allIn(others, "", zone::offsetAt)
+                        .at(start, tolerance)
+                        .key()
+                        .equals(current.key())) {
+            say.accept(
+                    "WARNING: this start counts for " + current.key() + ": as in cron, both day fields"
+                            + " must match if one begins with *. If your scheduler needs only one, write a range such as 1-31/2 for */2");
+        }
         checkCronZone(now, environment, say);
         return new OncePlan.Period(current, start);
     }
@@ -105,7 +121,7 @@ final class PeriodOption {
                 + ", so --once-per uses UTC. Correct TZ, or install tzdata"));
         HostZone zone = new HostZone(environment);
         Occurrence period = Occurrence.of(unit, now);
-        UnaryOperator<Instant> inZone = time -> sameLocalTime(time.atZone(now.getZone()), zone);
+        UnaryOperator<Instant> inZone = time -> sameLocalTime(time.atZone(now.getZone()), zone::offsetAt);
         return new OncePlan.Period(
                 new Occurrence(
                         period.key(),
@@ -118,10 +134,20 @@ final class PeriodOption {
                 now.toInstant());
     }
 
-    /** Corrects a midnight for daylight saving. That serves only the check, so the job also runs without it. */
-    private static Instant sameLocalTime(ZonedDateTime time, HostZone zone) {
+    /**
+     * Corrects a midnight for daylight saving. That serves only the check, so the job also runs without it. If the
+     * clock shows that time twice or skips it, the day begins by the earlier offset.
+     */
+    static Instant sameLocalTime(ZonedDateTime time, Function<Instant, ZoneOffset> offsets) {
         try {
-            return time.toLocalDateTime().toInstant(zone.offsetAt(time.toInstant()));
+            List<ZoneOffset> around = List.of(
+                    offsets.apply(time.minusDays(1).toInstant()),
+                    offsets.apply(time.plusDays(1).toInstant()));
+            LocalDateTime local = time.toLocalDateTime();
+            return local.toInstant(around.stream()
+                    .filter(offset -> offsets.apply(local.toInstant(offset)).equals(offset))
+                    .findFirst()
+                    .orElse(around.get(0)));
         } catch (UnsupportedOperationException unknown) {
             return time.toInstant();
         }

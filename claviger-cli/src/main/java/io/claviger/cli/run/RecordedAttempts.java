@@ -38,6 +38,7 @@ final class RecordedAttempts implements Attempts {
 
     private static final long LOOK_EVERY_MILLIS = 50;
 
+    private final StartedJob start;
     private final OncePlan plan;
     private final Holder holder;
     private final Optional<String> url;
@@ -45,8 +46,9 @@ final class RecordedAttempts implements Attempts {
     private @Nullable Attempt attempt;
 
     /** @param url the value of {@code --url}, if it was on the command line */
-    RecordedAttempts(OncePlan plan, Holder holder, Optional<String> url, Consumer<String> say) {
-        this.plan = plan;
+    RecordedAttempts(StartedJob start, Holder holder, Optional<String> url, Consumer<String> say) {
+        this.start = start;
+        this.plan = start.plan();
         this.holder = holder;
         this.url = url;
         this.say = say;
@@ -55,29 +57,23 @@ final class RecordedAttempts implements Attempts {
     @Override
     public boolean begin(MultiLease leases, Holder.Check lasts) throws EndedException, InterruptedException {
         Lease lease = leases.leases().get(0);
-        CompletableFuture<Once.Turn> turn =
-                plan.of(holder.client()).withLog(this::log).begin(lease);
+        CompletableFuture<Once.Turn> turn = start.job().begin(lease);
         Optional<Throwable> failure = await(turn, lease);
         if (failure.isPresent()) {
             endUnlessPassing(failure.get());
             return false;
         }
-        if (!(turn.join() instanceof Attempt mine)) {
+        if (turn.join() instanceof Once.Done done) {
+            start.foundSuccess(done.run(), Optional.of(lease));
             throw new EndedException(0);
         }
-        attempt = mine;
+        attempt = (Attempt) turn.join();
         if (lasts.isEnough(leases)) {
             return true;
         }
-        notStarted();
+        // If this fails, the next request takes the attempt back.
+        await(attempt().notStarted(), lease);
         return false;
-    }
-
-    /** Prints only warnings, because cron mails all output. */
-    private void log(System.Logger.Level level, String text) {
-        if (level == System.Logger.Level.WARNING) {
-            say.accept("WARNING: " + TerminalText.of(text));
-        }
     }
 
     private void endUnlessPassing(Throwable failure) throws EndedException {
@@ -89,7 +85,9 @@ final class RecordedAttempts implements Attempts {
         if (signal.isPresent()) {
             throw new EndedException(signal.get().status());
         }
-        if (!isLoss(failure) && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
+        if (!holder.outlasts(failure)
+                && !isLoss(failure)
+                && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
             say.accept("the command was not started, because its attempt could not be recorded: " + reason(failure));
             throw new EndedException(
                     failure instanceof RejectedException refusal ? ExitCodes.of(refusal) : ExitCodes.NO_SERVER);
@@ -186,7 +184,8 @@ final class RecordedAttempts implements Attempts {
                         ? "failed with status " + last.exitStatus().getAsInt()
                         : "failed";
         return job() + " has no attempt left (--attempts " + plan.attempts() + "): attempt " + last.attempts() + " on "
-                + TerminalText.of(last.host()) + " " + how + ". To let it run again: " + forgetCommand();
+                + TerminalText.of(last.host()) + " " + how
+                + ". To make one more attempt, add --again. To let it run again on all hosts: " + forgetCommand();
     }
 
     private String forgetCommand() {

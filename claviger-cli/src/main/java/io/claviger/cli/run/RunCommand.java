@@ -1,5 +1,7 @@
 package io.claviger.cli.run;
 
+import io.claviger.ClavigerException;
+import io.claviger.LockClient;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
@@ -14,6 +16,9 @@ import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.StrayWords;
+import io.claviger.cli.options.Urls;
+import io.claviger.cli.output.Terminal;
+import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
@@ -85,14 +90,41 @@ public final class RunCommand extends CliCommand {
     protected int run() throws InterruptedException {
         List<String> command = command();
         List<String> names = names(command);
-        Optional<OncePlan> plan = once.plan(names, locking, context.environment(), this::complain);
+        Optional<StartedJob> job = once.plan(names, locking, context.environment(), this::complain)
+                .map(plan -> new StartedJob(
+                        plan, locking.waiting.isLimited() || options.hasConnectTimeout(), this::complain));
+        try {
+            return run(command, names, job);
+        } catch (BadOptionException wrong) {
+            // A person at a terminal corrects the line, and must not have made the job fail.
+            job.filter(started -> started.plan().period().isPresent() && !Terminal.isWatched())
+                    .ifPresent(started -> recordFailure(
+                            started,
+                            Urls.maskedIn((wrong.option() + " " + wrong.getMessage()).strip()),
+                            ExitCodes.USAGE));
+            throw wrong;
+        } catch (CannotRunException e) {
+            if (!e.isOfSignal()) {
+                complain(String.valueOf(e.getMessage()));
+            }
+            job.filter(started -> started.plan().period().isPresent() && e.isOfCommand())
+                    .ifPresent(started -> recordFailure(started, String.valueOf(e.getMessage()), e.status()));
+            return e.status();
+        } catch (EndedException e) {
+            return e.status();
+        }
+    }
+
+    private int run(List<String> command, List<String> names, Optional<StartedJob> job)
+            throws InterruptedException, CannotRunException, EndedException {
         if (atMost.filter(Duration::isZero).isPresent()) {
             throw new BadOptionException(
                     "--at-most", "0 is too short. Leave it out to let the command run without a limit");
         }
         ItemList.checkVariable(locking, context.environment());
         LockSelection locks = LockSelection.of(names, locking);
-        LockSelection selection = plan.map(locks::forJob).orElse(locks);
+        LockSelection selection = job.map(started -> locks.forJob(started, locking.waiting.isLimited()))
+                .orElse(locks);
         Connection connection = connection(command.get(0));
         try (Holder holder = new Holder(selection, connection, context, this::complain)) {
             LockedCommand.require(
@@ -100,20 +132,28 @@ public final class RunCommand extends CliCommand {
             // Without the option, the command inherits the variable, if it is set.
             Optional<String> url = Optional.of(connection.backend().url())
                     .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
-            Attempts attempts = plan.<Attempts>map(job -> new RecordedAttempts(job, holder, url, this::complain))
+            Attempts attempts = job.<Attempts>map(started -> new RecordedAttempts(started, holder, url, this::complain))
                     .orElse(Attempts.UNCOUNTED);
             Holder.Check lasts = granted -> new ValidityWatch(granted, grace).leavesTime();
             MultiLease leases = holder.acquire(granted -> lasts.isEnough(granted) && attempts.begin(granted, lasts));
             Optional<String> urlOfJob =
                     connection.backend().urlWithPasswordFile(options).or(() -> url);
             return runHolding(leases, holder, selection, attempts, command, urlOfJob);
-        } catch (CannotRunException e) {
-            if (!e.isOfSignal()) {
-                complain(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Tells the check that a periodic job could not start. The exit status stays that of the failure. */
+    private void recordFailure(StartedJob job, String why, int status) {
+        try {
+            LockSelection.checkNames(List.of(job.plan().name()), locking);
+            try (LockClient client = context.opener().open(Connection.of(options, name()))) {
+                job.failed(client, why, status);
             }
-            return e.status();
-        } catch (EndedException e) {
-            return e.status();
+        } catch (BadOptionException | IllegalArgumentException | UnsupportedOperationException unusable) {
+            // The name or the backend is wrong itself, so there is no place for a record.
+        } catch (ClavigerException failed) {
+            complain("WARNING: the check does not know this failure: "
+                    + TerminalText.of(String.valueOf(failed.getMessage())));
         }
     }
 

@@ -1,0 +1,172 @@
+package io.claviger.cli.once;
+
+import com.google.gson.JsonObject;
+import io.claviger.cli.output.Json;
+import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.Table;
+import io.claviger.cli.output.Table.Align;
+import io.claviger.cli.output.Table.Column;
+import io.claviger.internal.Durations;
+import io.claviger.once.JobRun;
+import io.claviger.once.JobStatus;
+import io.claviger.once.Occurrence;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A line of the result of {@code once check}.
+ *
+ * @param state the word of a {@link JobStatus.State}, or another one for a line without a status
+ */
+record CheckedJob(String name, String state, Optional<JobStatus> status, String details) {
+    private static final String OK = JobStatus.State.OK.word();
+    private static final List<Column> COLUMNS = List.of(
+            new Column("JOB", Align.LEFT),
+            new Column("STATE", Align.LEFT),
+            new Column("LAST SUCCESS", Align.LEFT),
+            new Column("DETAILS", Align.LEFT));
+
+    static CheckedJob missing(String name, String details) {
+        return new CheckedJob(name, "missing", Optional.empty(), details);
+    }
+
+    static CheckedJob fine(String name, String details) {
+        return new CheckedJob(name, OK, Optional.empty(), details);
+    }
+
+    /** @param within the time within which the job must have succeeded */
+    static CheckedJob of(JobStatus job, Optional<Duration> within, Instant now) {
+        JobStatus demanded = within.map(time -> job.within(time, now)).orElse(job);
+        List<String> parts = new ArrayList<>();
+        job.mutedUntil().ifPresent(end -> parts.add("until " + utc(end)));
+        if (demanded.state() != job.state()) {
+            parts.add("no success within " + Durations.format(within.orElseThrow()));
+        } else {
+            state(job, now)
+                    .map(text -> job.needsAttention() && !job.isCritical() ? "warning: " + text : text)
+                    .ifPresent(parts::add);
+        }
+        job.failedStart()
+                .filter(start -> job.openStart().isEmpty())
+                .flatMap(JobStatus.Start::failure)
+                .ifPresent(parts::add);
+        misfit(job).ifPresent(parts::add);
+        return new CheckedJob(job.name(), demanded.state().word(), Optional.of(demanded), String.join("; ", parts));
+    }
+
+    boolean needsAttention() {
+        return status.map(JobStatus::needsAttention).orElse(!state.equals(OK));
+    }
+
+    private static Optional<String> state(JobStatus job, Instant now) {
+        JobRun run = job.lastRun();
+        boolean runs = run.state() == JobRun.State.RUNNING;
+        String running = "attempt " + run.attempts() + " has run on " + run.host() + " for " + age(run.started(), now);
+        Optional<String> waiting = job.openStart()
+                .filter(start -> start.error().isEmpty())
+                .map(start -> "it was started on " + start.host() + " at " + utc(start.time())
+                        + ", and has not got its lock");
+        return switch (job.state()) {
+            case OK ->
+                job.occurrence()
+                        .filter(first -> !job.hasRun())
+                        .map(first -> "its first run is due at " + utc(first.expected()));
+            case RUNNING -> runs ? Optional.of(running) : waiting;
+            case FAILED -> job.failure().map(why -> runs ? why + "; " + running : why);
+            case OVERDUE -> {
+                Instant due = job.overdueSince().orElseThrow();
+                String when = utc(due) + ", " + age(due, now) + " ago";
+                yield Optional.of(
+                        runs
+                                ? running + ", and should have ended by " + when
+                                : "no run since it was due at " + when
+                                        + waiting.map(text -> ": " + text).orElse("")
+                                        + job.failure()
+                                                .map(why -> ". Before that, " + why)
+                                                .orElse(""));
+            }
+        };
+    }
+
+    /** Describes the starts that do not fit the schedule. A host that catches up also starts late, so they are no fault. */
+    private static Optional<String> misfit(JobStatus job) {
+        JobRun run = job.lastRun();
+        return job.idleStarts()
+                .map(idle -> LockWords.counted(idle.count(), "start") + " since then did nothing, the last at "
+                        + utc(idle.last()) + " on " + idle.host()
+                        + ". Does its scheduler have another schedule or zone?")
+                .or(() -> job.occurrence()
+                        .filter(own -> own.isScheduled()
+                                && !own.schedule().isEmpty()
+                                && own.key().equals(run.key()))
+                        .filter(own -> run.attempts() == 1
+                                && run.started().isAfter(own.start().plus(own.tolerance())))
+                        .map(own -> "the run of " + utc(own.start()) + " began " + age(own.start(), run.started())
+                                + " late"));
+    }
+
+    private static String utc(Instant time) {
+        return RunsCommand.minute(time) + " UTC";
+    }
+
+    private static String age(Instant time, Instant now) {
+        return LockWords.age(time.isAfter(now) ? Duration.ZERO : Duration.between(time, now));
+    }
+
+    /** Prints a table for people, or JSON. */
+    static void print(PrintWriter out, List<CheckedJob> jobs, boolean asJson) {
+        if (asJson) {
+            Json.printList(out, "jobs", list -> jobs.forEach(job -> list.accept(job.json())));
+            return;
+        }
+        Table table = new Table(COLUMNS, Table.UNLIMITED);
+        for (CheckedJob job : jobs) {
+            String success = job.status
+                    .flatMap(JobStatus::lastSuccess)
+                    .map(RunsCommand::minute)
+                    .orElse("-");
+            boolean muted = job.status.flatMap(JobStatus::mutedUntil).isPresent();
+            table.add(out, List.of(job.name, muted ? "muted" : job.state, success, job.details));
+        }
+        table.finish(out);
+    }
+
+    /** Other programs rely on the names of the fields: add fields, but never rename them. */
+    private JsonObject json() {
+        Optional<Occurrence> occurrence = status.flatMap(JobStatus::occurrence);
+        JsonObject json = new JsonObject();
+        json.addProperty("name", name);
+        json.addProperty("state", state);
+        json.addProperty("details", details);
+        json.addProperty("last_success", text(status.flatMap(JobStatus::lastSuccess)));
+        json.addProperty("schedule", text(occurrence.map(Occurrence::schedule)));
+        json.addProperty("zone", text(occurrence.map(Occurrence::zone)));
+        json.addProperty("next", text(occurrence.map(Occurrence::next)));
+        json.addProperty("due", text(occurrence.map(Occurrence::due)));
+        json.add(
+                "last_run",
+                status.filter(JobStatus::hasRun)
+                        .map(JobStatus::lastRun)
+                        .map(OnceListCommand::json)
+                        .orElse(null));
+        json.addProperty("muted", status.flatMap(JobStatus::mutedUntil).isPresent());
+        json.addProperty("muted_until", text(status.flatMap(JobStatus::mutedUntil)));
+        json.addProperty("critical", status.map(JobStatus::isCritical).orElse(needsAttention()));
+        json.addProperty("failure", text(status.flatMap(JobStatus::failure)));
+        json.addProperty(
+                "idle_starts",
+                status.flatMap(JobStatus::idleStarts)
+                        .map(JobStatus.IdleStarts::count)
+                        .orElse(0));
+        return json;
+    }
+
+    private static @Nullable String text(Optional<?> value) {
+        return value.map(Object::toString).filter(text -> !text.isEmpty()).orElse(null);
+    }
+}

@@ -1,0 +1,179 @@
+package io.claviger.cli.once;
+
+import io.claviger.ClavigerException;
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.RejectedException;
+import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ExitCodes;
+import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.output.TerminalText;
+import io.claviger.cli.process.ShellCommand;
+import io.claviger.internal.ClientLabel;
+import io.claviger.internal.Durations;
+import io.claviger.once.JobRuns;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * One call of {@code once check --on-change} (SPEC O25). Under a lock, it checks the jobs, passes the changes to the
+ * command, and only then records them. So many hosts send one message, and a failed command is repeated.
+ */
+final class Notifier {
+    static final String NO_JOB =
+            "no periodic job was found. Check the server's URL and your permissions, or name a job";
+
+    private static final Duration COMMAND_LIMIT = Duration.ofMinutes(1);
+
+    /** Covers the command of another host, or the lease of one that has crashed. */
+    private static final Duration LOCK_WAIT = Duration.ofMinutes(3);
+
+    /** The names of the lines that are about no single job. */
+    private static final String STORE = "(store)";
+
+    private static final String ALL_JOBS = "(all jobs)";
+
+    private static final int FAILED = 1;
+
+    /** The calls with equal values share their messages. */
+    record Subscription(
+            String command, List<String> names, Optional<Duration> within, boolean asJson, String lockPrefix) {
+        String id() {
+            Stream<String> options =
+                    Stream.of(command, within.map(Duration::toString).orElse(""), "" + asJson);
+            return Reported.digest(Stream.concat(options, names.stream()).toList());
+        }
+    }
+
+    private final Subscription subscription;
+    private final Connection connection;
+    private final CliContext context;
+    private final Consumer<String> say;
+
+    Notifier(Subscription subscription, Connection connection, CliContext context, Consumer<String> say) {
+        this.subscription = subscription;
+        this.connection = connection;
+        this.context = context;
+        this.say = say;
+    }
+
+    /** Returns the exit status. */
+    int run(BiFunction<JobRuns, Instant, List<CheckedJob>> check) throws InterruptedException {
+        try (LockClient client = context.opener().open(connection)) {
+            JobRuns runs = JobRuns.of(client);
+            String name = subscription.lockPrefix() + subscription.id();
+            Lease lease = client.lock(name)
+                    .acquire(LOCK_WAIT)
+                    .orElseThrow(
+                            () -> new RejectedException("the lock '" + name + "' of this check is still taken after "
+                                    + Durations.format(LOCK_WAIT) + ". See: claviger ls"));
+            try {
+                Reported reported = new Reported(client, lease);
+                return reportChanges(reported, check.apply(runs, reported.now()));
+            } finally {
+                lease.closeUnused();
+            }
+        } catch (UnsupportedOperationException | IllegalArgumentException wrong) {
+            throw new BadOptionException(String.valueOf(wrong.getMessage()));
+        } catch (ClavigerException failed) {
+            int status = reportOutage(failed);
+            if (failed instanceof RejectedException refusal) {
+                // This does not pass by itself, and no change of a job is reported until it does.
+                say.accept(TerminalText.of(String.valueOf(refusal.getMessage())));
+                return ExitCodes.of(refusal);
+            }
+            return status;
+        }
+    }
+
+    private int reportChanges(Reported reported, List<CheckedJob> found) throws InterruptedException {
+        List<CheckedJob> lines = new ArrayList<>(found);
+        lines.add(
+                found.isEmpty() ? CheckedJob.missing(ALL_JOBS, NO_JOB) : CheckedJob.fine(ALL_JOBS, "a job was found"));
+        List<CheckedJob> changes = new ArrayList<>(reported.update(lines));
+        Optional<Path> outage = outageFile().filter(Files::exists);
+        outage.ifPresent(file -> changes.add(
+                0,
+                CheckedJob.fine(
+                        STORE,
+                        ClientLabel.host() + " reaches " + connection.backend().describe() + " again")));
+        if (!changes.isEmpty() && !send(changes)) {
+            return FAILED;
+        }
+        try {
+            if (outage.isPresent()) {
+                Files.deleteIfExists(outage.get());
+            }
+            return 0;
+        } catch (IOException failed) {
+            return notRemembered(failed.toString());
+        } finally {
+            reported.save();
+        }
+    }
+
+    private int reportOutage(ClavigerException failure) throws InterruptedException {
+        Optional<Path> file = outageFile();
+        if (file.filter(Files::exists).isPresent()) {
+            return 0;
+        }
+        String details = ClientLabel.host() + " cannot check the jobs: " + failure.getMessage();
+        if (!send(List.of(new CheckedJob(STORE, "unreachable", Optional.empty(), details)))) {
+            return FAILED;
+        }
+        try {
+            Path mark = file.orElseThrow(() -> new IOException("HOME is not set"));
+            Files.createDirectories(Objects.requireNonNull(mark.getParent()));
+            Files.writeString(mark, "");
+            return 0;
+        } catch (IOException failed) {
+            return notRemembered(failed.toString());
+        }
+    }
+
+    private int notRemembered(String why) {
+        say.accept("this host cannot remember its message about the store, and will repeat it: " + TerminalText.of(why)
+                + ". Set XDG_STATE_HOME to a directory that this user can write");
+        return FAILED;
+    }
+
+    /** Returns the file that exists while this host has reported an outage. A server's data is in a directory beside it. */
+    private Optional<Path> outageFile() {
+        List<String> parts = new ArrayList<>(List.of(
+                subscription.id(),
+                subscription.lockPrefix(),
+                connection.backend().describe()));
+        connection.options().secretFiles().forEach(file -> parts.add(file.toString()));
+        return directory("XDG_STATE_HOME")
+                .or(() -> directory("HOME").map(home -> home.resolve(".local/state")))
+                .map(state -> state.resolve("claviger-check").resolve(Reported.digest(parts)));
+    }
+
+    private Optional<Path> directory(String variable) {
+        return Optional.ofNullable(context.environment().get(variable))
+                .filter(text -> text.startsWith("/"))
+                .map(Path::of);
+    }
+
+    private boolean send(List<CheckedJob> changes) throws InterruptedException {
+        StringWriter text = new StringWriter();
+        CheckedJob.print(new PrintWriter(text), changes, subscription.asJson());
+        Optional<String> failure = ShellCommand.run(subscription.command(), text.toString(), COMMAND_LIMIT);
+        failure.ifPresent(why -> say.accept(
+                "the command of --on-change " + TerminalText.of(why) + ". The next check repeats the message"));
+        return failure.isEmpty();
+    }
+}

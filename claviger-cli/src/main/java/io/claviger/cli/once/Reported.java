@@ -1,0 +1,144 @@
+package io.claviger.cli.once;
+
+import io.claviger.Lease;
+import io.claviger.LockClient;
+import io.claviger.internal.DerivedNames;
+import io.claviger.internal.FormFields;
+import io.claviger.kv.Entry;
+import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.PutOptions;
+import io.claviger.kv.Value;
+import io.claviger.once.JobStatus;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The jobs whose trouble {@code once check --on-change} has reported. Not thread-safe.
+ *
+ * <p>Their records belong to the lock of the check, so the role {@code lock} suffices. They have digests instead of
+ * names, and are divided into parts, so that no number or length of names can exceed the size of a value.
+ */
+final class Reported {
+    private static final int FORMAT = 1;
+    private static final String JOB = "job";
+    private static final String TIME = "checked_ms";
+    private static final int DIGEST_LENGTH = 16;
+    private static final int JOBS_PER_RECORD = 5_000;
+    private static final PutOptions RETENTION = PutOptions.timeToLive(Duration.ofDays(400));
+
+    /** A check that is further ahead had a wrong clock. */
+    private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofMinutes(5);
+
+    /** A server puts the name of an identity before the label of its holder. */
+    private static final Pattern IDENTITY = Pattern.compile("[\\w.-]+(?=: )");
+
+    private final KeyValueStore store;
+    private final String prefix;
+    private final List<String> keys = new ArrayList<>();
+
+    /** The digest of each reported name, with the digest of the job's last success at that time. */
+    private final Map<String, String> before = new TreeMap<>();
+
+    private final Map<String, String> after = new TreeMap<>();
+    private Instant now = Instant.now();
+
+    /** Reads the records of the identity that holds the lock. */
+    Reported(LockClient client, Lease lease) {
+        this.store = client.keyValues().ifHolding(lease);
+        String identity = client.holders(lease.name()).stream()
+                .map(holder -> IDENTITY.matcher(holder.label()))
+                .filter(Matcher::lookingAt)
+                .map(Matcher::group)
+                .findFirst()
+                .orElse("");
+        this.prefix = DerivedNames.onceRecord(lease.name(), identity + ":");
+        client.keyValues().entries(prefix).forEach(this::read);
+    }
+
+    private void read(Entry record) {
+        keys.add(record.key());
+        try {
+            FormFields fields = FormFields.read(record.value().asBytes(), FORMAT);
+            Instant checked = Instant.ofEpochMilli(fields.number(TIME));
+            if (checked.isAfter(now) && checked.isBefore(now.plus(MAX_CLOCK_DIFFERENCE))) {
+                now = checked;
+            }
+            fields.all(JOB).stream()
+                    .filter(job -> job.length() == 2 * DIGEST_LENGTH)
+                    .forEach(job -> before.put(job.substring(0, DIGEST_LENGTH), job.substring(DIGEST_LENGTH)));
+        } catch (IllegalArgumentException foreign) {
+            // Its jobs are reported once more, and the record is replaced.
+        }
+    }
+
+    /** Returns the time of this check. By a clock that is behind, a job that was reported as overdue would recover. */
+    Instant now() {
+        return now;
+    }
+
+    /** Returns the jobs that have gone wrong or have recovered. A retired job leaves without a message. */
+    List<CheckedJob> update(List<CheckedJob> jobs) {
+        List<CheckedJob> changes = new ArrayList<>();
+        for (CheckedJob job : jobs) {
+            String name = digest(List.of(job.name()));
+            String success = digest(List.of(job.status()
+                    .flatMap(JobStatus::lastSuccess)
+                    .map(Instant::toString)
+                    .orElse("")));
+            String reported = before.get(name);
+            if (reported == null && job.needsAttention()) {
+                after.put(name, success);
+                changes.add(job);
+            } else if (reported != null && hasRecovered(job, !reported.equals(success))) {
+                changes.add(job);
+            } else if (reported != null) {
+                after.put(name, reported);
+            }
+        }
+        return changes;
+    }
+
+    /** A new attempt is no recovery. But a job may be running at each check, so a new success is one. */
+    private static boolean hasRecovered(CheckedJob job, boolean hasNewSuccess) {
+        return job.state().equals(JobStatus.State.OK.word())
+                || (job.state().equals(JobStatus.State.RUNNING.word()) && hasNewSuccess);
+    }
+
+    /** Stores the result of {@link #update}. */
+    void save() {
+        if (after.equals(before)) {
+            return;
+        }
+        List<Map.Entry<String, String>> jobs = List.copyOf(after.entrySet());
+        for (int first = 0; first < jobs.size(); first += JOBS_PER_RECORD) {
+            FormFields fields = FormFields.ofFormat(FORMAT).add(TIME, now.toEpochMilli());
+            jobs.subList(first, Math.min(jobs.size(), first + JOBS_PER_RECORD))
+                    .forEach(job -> fields.add(JOB, job.getKey() + job.getValue()));
+            String key = prefix + first / JOBS_PER_RECORD;
+            store.put(key, Value.text(fields.encoded()), RETENTION);
+            keys.remove(key);
+        }
+        keys.forEach(store::delete);
+    }
+
+    /** Returns 16 hexadecimal digits for a list of texts. */
+    static String digest(List<String> texts) {
+        try {
+            MessageDigest digest = MessageDigest.getInstance("SHA-256");
+            texts.forEach(text -> digest.update((text.length() + ":" + text).getBytes(StandardCharsets.UTF_8)));
+            return HexFormat.of().formatHex(digest.digest(), 0, DIGEST_LENGTH / 2);
+        } catch (NoSuchAlgorithmException impossible) {
+            throw new IllegalStateException(impossible);
+        }
+    }
+}

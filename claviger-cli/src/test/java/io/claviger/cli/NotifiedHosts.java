@@ -1,0 +1,78 @@
+package io.claviger.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.cli.command.Connection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Hosts that call {@code once check --on-change} with a command that appends its messages to a file. */
+final class NotifiedHosts {
+    /** Its key does not change during a test. */
+    static final String RARE = "0 0 29 2 *";
+
+    private final Connection.Opener opener;
+    private final Map<String, String> environment;
+    private final Path inbox;
+
+    NotifiedHosts(Connection.Opener opener, Map<String, String> environment, Path home) {
+        this.opener = opener;
+        this.environment = new HashMap<>(environment);
+        this.environment.putAll(Map.of("HOME", home.toString(), "TZ", "UTC"));
+        this.inbox = home.resolve("inbox");
+    }
+
+    /** Runs a command, and returns all that it has printed. */
+    String claviger(int status, String... words) throws Exception {
+        InJvm command = InJvm.start(opener, environment, words);
+        int actual = command.status();
+        assertThat(actual).as(command.out() + command.err()).isEqualTo(status);
+        return command.out() + command.err();
+    }
+
+    String job(int status, String name, String program) throws Exception {
+        return claviger(status, "run", "--once-per", RARE, name, "--", program);
+    }
+
+    String command() {
+        return "cat >>'" + inbox + "'";
+    }
+
+    /** Lets hosts check at the same time, and returns their messages. */
+    String check(int hosts, String... options) throws Exception {
+        List<String> words = new ArrayList<>(List.of("once", "check", "--on-change", command()));
+        words.addAll(List.of(options));
+        List<InJvm> checks = new ArrayList<>();
+        for (int host = 0; host < hosts; host++) {
+            checks.add(InJvm.start(opener, environment, words.toArray(String[]::new)));
+        }
+        for (InJvm check : checks) {
+            int status = check.status();
+            assertThat(check.out() + check.err()).isEmpty();
+            assertThat(status).isZero();
+        }
+        return takeMessages();
+    }
+
+    String takeMessages() throws IOException {
+        String messages = Files.exists(inbox) ? Files.readString(inbox) : "";
+        Files.deleteIfExists(inbox);
+        return messages;
+    }
+
+    /** The same on every backend: a command that is not found, a mute, and the recovery. */
+    void assertOneMessageForEachChange(String name) throws Exception {
+        job(127, name, "/none/backup");
+        claviger(0, "once", "mute", name, "--for", "1h");
+        assertThat(check(1)).isEmpty();
+        claviger(0, "once", "mute", name, "--for", "0");
+        assertThat(check(2)).containsPattern(name + " +failed .*not found.*127").hasLineCount(2);
+        job(0, name, "true");
+        assertThat(check(2)).containsPattern(name + " +ok").hasLineCount(2);
+    }
+}
