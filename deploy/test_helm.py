@@ -128,6 +128,14 @@ class ValuesTest(HelmCase):
         variables = self.container(nodes=1, extraEnv=ALL_VALUES["extraEnv"])["env"]
         self.assertEqual(variables, [{"name": "CLAVIGER_JAVA_OPTS", "value": "-XX:MaxRAMPercentage=40 -Da=b"}])
 
+    def test_the_forms_of_other_charts_are_read(self) -> None:
+        values = {"storageClass": "-", "options": ["--log-level info"], "nameOverride": "locks", "image": {"tag": 20261229}}
+        servers = self.objects(values)[f"{SERVERS}-locks"]
+        self.assertEqual(servers["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"], "")
+        self.assertEqual(pod_of(servers)[1]["args"][-1], "--log-level=info")
+        self.assertEqual(pod_of(servers)[1]["image"], "registry.example.org/claviger:20261229")
+        self.assertIn(SERVERS, self.objects({"nameOverride": "claviger"}))
+
     def test_a_value_that_would_be_ignored_or_misread_is_refused(self):
         for values, message in [
             ({"replicaCount": 5}, "replicaCount"),
@@ -141,6 +149,12 @@ class ValuesTest(HelmCase):
             ({"resources": {"limits": {"memory": 1024}}}, "1024 bytes"),
             ({"serviceMonitor": {"enabled": True, "interval": "45s", "scrapeTimeout": "1m"}}, "exceeds the interval"),
             ({"storage": "4GB"}, "storage"),
+            ({"storage": 10}, "Use the unit Mi or Gi"),
+            ({"options": ["--log-level info --grpc-port off"]}, "an item of its own"),
+            ({"options": ["--password=$(SECRET)"]}, "key password of the secret"),
+            ({"extraEnv": [{"name": "CLAVIGER_PASSWORD", "value": "${SECRET}"}]}, "key password of the secret"),
+            ({"secret": "${SECRET}"}, "placeholder"),
+            ({"access": {"team": {"passwords": ["{{ .Values.hash }}"]}}}, "placeholder"),
             ({"stopWaitSeconds": "1h"}, "stopWaitSeconds"),
             ({"nodes": 2}, "3, 5 or 7"),
             ({"podLabels": {"app": "locks"}}, "selects the servers"),

@@ -28,7 +28,7 @@ secret: claviger
 # A change needs no restart. The password of the secret stays valid, because the chart's own checks use it.
 access:
 
-# Each server has a disk of its own. An empty class stands for the default one.
+# Each server has a disk of its own. An empty class stands for the default one, and "-" for no class.
 storage: 2Gi
 storageClass: ""
 
@@ -55,6 +55,8 @@ priorityClassName: ""
 
 # The name of the service and the pods, if not that of the release.
 fullnameOverride: ""
+# Or a suffix for the name of the release, unless that contains it.
+nameOverride: ""
 commonLabels: {}
 commonAnnotations: {}
 podLabels: {}

@@ -2,11 +2,28 @@
 {{- define "claviger.refuseChanges" }}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "claviger.name" .) }}
 {{- include "claviger.refuseNodes" . }}
+{{- include "claviger.refusePasswords" . }}
+{{- if and (not $running) (lt (include "claviger.amount" .Values.storage | float64) 1e6) }}
+{{- fail (printf "storage is %v, which Kubernetes reads as bytes. Use the unit Mi or Gi" .Values.storage) }}
+{{- end }}
 {{- include "claviger.refuseImage" (dict "root" . "running" $running) }}
 {{- if $running }}
 {{- include "claviger.refuseVolumes" (dict "root" . "running" $running) }}
 {{- else if .Release.IsUpgrade }}
 {{- include "claviger.refuseName" . }}
+{{- end }}
+{{- end }}
+
+{{/* The password is a file of the secret. The server would not start with a second one. */}}
+{{- define "claviger.refusePasswords" }}
+{{- $given := false }}
+{{- range .Values.options }}{{ $given = or $given (regexMatch "^\\s*--password([=\\s]|$)" .) }}{{ end }}
+{{- range .Values.extraEnv }}{{ $given = or $given (eq .name "CLAVIGER_PASSWORD") }}{{ end }}
+{{- if $given }}
+{{- fail (printf "options or extraEnv has a password. Remove it, and put the password itself into the key password of the secret %s" .Values.secret) }}
+{{- end }}
+{{- if regexMatch "[${]" .Values.secret }}
+{{- fail "secret has a placeholder, which the chart does not expand. Write the name of the secret" }}
 {{- end }}
 {{- end }}
 
@@ -41,7 +58,8 @@
 {{- $running := "" }}
 {{- with .running }}{{ $running = (first .spec.template.spec.containers).image }}{{ end }}
 {{- if and (kindIs "map" $given) (ne $image $running) }}
-{{- if kindIs "float64" $given.tag }}
+{{- /* YAML keeps all digits of a date such as 20261229. */}}
+{{- if and (kindIs "float64" $given.tag) (not (toJson $given.tag | regexMatch "^20[0-9]{6,12}$")) }}
 {{- fail "image.tag is a number, and YAML reads 1.10 as 1.1. Put it in quotes, or use --set-string" }}
 {{- else if and $running (not $given.repository) (ne (regexFind "^[^:@]*" $image) (regexFind "^[^:@]*" $running)) }}
 {{- fail (printf "image has no repository, but the release runs %s. Set image.repository too" $running) }}
@@ -56,7 +74,7 @@
 {{- $size := $claim.resources.requests.storage }}
 {{- $wanted := toJson $values.storage | trimAll "\"" }}
 {{- $growth := subf (include "claviger.amount" $wanted) (include "claviger.amount" $size) }}
-{{- $class := $claim.storageClassName | default "" }}
+{{- $class := $claim.storageClassName | default (hasKey $claim "storageClassName" | ternary "-" "") }}
 {{- $wantedClass := $values.storageClass | default "" }}
 {{- $kubectl := printf "  kubectl -n %s" .root.Release.Namespace }}
 {{- $orphan := printf "%s delete statefulset %s --cascade=orphan\n" $kubectl $name }}

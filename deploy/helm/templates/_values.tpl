@@ -4,7 +4,24 @@ template works without the values that a released chart lacks.
 */}}
 
 {{- define "claviger.name" }}
-{{- .Values.fullnameOverride | default .Release.Name }}
+{{- $suffix := .Values.nameOverride | default "" }}
+{{- $usual := contains $suffix .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name $suffix) }}
+{{- if and $suffix (not .Values.fullnameOverride) (gt (len $usual) 52) }}
+{{- fail (printf "the name %s has more than 52 characters. Shorten nameOverride, or set fullnameOverride" $usual) }}
+{{- end }}
+{{- .Values.fullnameOverride | default $usual }}
+{{- end }}
+
+{{/* The options as arguments. Kubernetes passes each item as one word, so "--log-level info" needs an equals sign. */}}
+{{- define "claviger.options" }}
+{{- $arguments := list }}
+{{- range .Values.options }}
+{{- if regexMatch "\\s--\\w" . }}
+{{- fail "an item of options has several options. Write each as an item of its own, as in [--log-level=info, --grpc-port=off]" }}
+{{- end }}
+{{- $arguments = regexReplaceAll "^(--[\\w-]+)\\s+" (trim .) "${1}=" | append $arguments }}
+{{- end }}
+{{- toYaml $arguments }}
 {{- end }}
 
 {{- define "claviger.serviceAccount" }}

@@ -4,6 +4,11 @@
 {{- if kindIs "string" $identities.Error }}
 {{- fail (printf "access is not the content of an access file. Pass a file with --set-file access=FILE, and check it with: claviger access ls --access-file FILE (%s)" $identities.Error) }}
 {{- end }}
+{{- range $name, $identity := $identities }}
+{{- if and (kindIs "map" $identity) (toJson $identity.passwords | regexMatch "[${]") }}
+{{- fail (printf "a password of %s in access is a placeholder, which nothing expands. Write its hash, from: claviger access add" $name) }}
+{{- end }}
+{{- end }}
 {{- /* Without this role, a stopping pod would take the refusal for a cluster without a leader, and would not wait. */}}
 {{- $scrapes := and ($.Values.serviceMonitor).enabled (not ($.Values.serviceMonitor).passwordSecret) }}
 {{- if and (or (gt (int $.Values.nodes) 1) $scrapes) (hasKey $identities "shared") }}

@@ -69,8 +69,8 @@ spec:
             - --access-file=/etc/claviger-access/access.yaml
             {{- end }}
             - --ipc-socket=off
-            {{- with .Values.options }}
-            {{- toYaml . | nindent 12 }}
+            {{- if .Values.options }}
+            {{- include "claviger.options" . | nindent 12 }}
             {{- end }}
           env:
             {{- if $cluster }}
@@ -150,7 +150,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storageClass }}
-        storageClassName: {{ quote . }}
+        storageClassName: {{ eq . "-" | ternary "" . | quote }}
         {{- end }}
         resources:
           requests:

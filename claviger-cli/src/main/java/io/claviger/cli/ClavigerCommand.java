@@ -262,6 +262,7 @@ final class ClavigerCommand extends GroupCommand {
         warnings.addAll(EnvironmentNames.ignored(context.environment(), last.getCommandSpec()));
         warnings.addAll(warnings(parsed.commandSpec(), context));
         warnings.addAll(sources.warnings());
+        warnings.addAll(sources.placeholderWarnings(last.getCommandSpec()));
         warnings.forEach(warning -> complain(last, warning));
         return new RunLast().execute(parsed);
     }

@@ -1,13 +1,22 @@
 package io.claviger.internal;
 
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Finds the placeholders that a shell, systemd, Windows, Spring or a template should have replaced. */
-final class Placeholders {
+public final class Placeholders {
+    private static final Pattern WHOLE =
+            Pattern.compile("\\$\\{.+}|\\$\\(.+\\)|\\{\\{.+}}|\\$[A-Z_][A-Z0-9_]*|%[A-Z_][A-Z0-9_]{2,}%");
+
     /** The shortest name between two percent signs. Two letters may be an escape of a URL. */
     private static final int SHORTEST_WINDOWS_NAME = 3;
 
     private Placeholders() {}
+
+    /** Returns whether a text is one placeholder and nothing else. A secret may well contain their characters. */
+    public static boolean isWhole(String text) {
+        return WHOLE.matcher(StrayCharacters.remove(text)).matches();
+    }
 
     /**
      * Returns the first placeholder in one part of a path, up to the end of the part.

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code claviger doctor}: checks the configuration of this host, its server, and the servers that it uses. */
@@ -79,6 +80,7 @@ public final class DoctorCommand extends CliCommand {
                     + ". Only options, variables and defaults apply");
         }
         checkSecrets(connection.secretFiles(), findings);
+        checkPlaceholders(spec, findings);
         Set<Integer> usedPorts = new HashSet<>();
         try {
             ClientCheck client = new ClientCheck(findings, context, Connection.of(connection, name()));
@@ -109,6 +111,7 @@ public final class DoctorCommand extends CliCommand {
         CommandLine serve = Objects.requireNonNull(spec.parent().subcommands().get("serve"));
         try {
             serve.parseArgs(arguments);
+            checkPlaceholders(serve.getCommandSpec(), findings);
             ServeCommand command = serve.getCommand();
             ServerConfig config = command.config();
             if (config.dataDirectory().filter(DoctorCommand::isOfAnotherUser).isPresent()) {
@@ -126,6 +129,12 @@ public final class DoctorCommand extends CliCommand {
         } catch (UnknownHostException unknown) {
             findings.fault("The server cannot listen on " + unknown.getMessage() + ". Use listen: 0.0.0.0");
         }
+    }
+
+    private void checkPlaceholders(CommandSpec command, Findings findings) {
+        ((OptionSources) spec.defaultValueProvider())
+                .placeholderWarnings(command)
+                .forEach(warning -> findings.fault(Character.toUpperCase(warning.charAt(0)) + warning.substring(1)));
     }
 
     private static boolean isOfAnotherUser(Path directory) {

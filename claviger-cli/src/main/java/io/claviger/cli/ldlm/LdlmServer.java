@@ -2,9 +2,11 @@ package io.claviger.cli.ldlm;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.options.BadOptionException;
+import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServerLogging;
 import io.claviger.cli.serve.ServerProcess;
+import io.claviger.internal.Placeholders;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.LdlmConfig;
@@ -87,6 +89,10 @@ public final class LdlmServer {
         ServerLogging.useJson(Level.convertAnSLF4JLevel(options.logLevel));
         Logger log = LoggerFactory.getLogger(LdlmServer.class);
         ServerConfig config = config(options);
+        if (Placeholders.isWhole(options.password)) {
+            log.warn(
+                    "{} Write the password itself, or use password_file", OptionSources.placeholderWarning("password"));
+        }
         ServerProcess.run(
                 config,
                 server -> logStarted(server, config.security(), log),

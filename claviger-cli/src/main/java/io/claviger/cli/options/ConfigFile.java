@@ -19,8 +19,8 @@ public final class ConfigFile {
     /** Matches text that YAML reads unchanged without quotation marks. */
     private static final Pattern PLAIN_YAML = Pattern.compile("(?!null$)[A-Za-z0-9/][A-Za-z0-9/._-]*");
 
-    /** The keys whose values are lists of servers. */
-    private static final Set<String> LISTS = Set.of("url", "cluster");
+    /** The keys whose values are lists of addresses. */
+    private static final Set<String> LISTS = Set.of("url", "cluster", "trusted-proxy");
 
     private ConfigFile() {}
 

@@ -3,6 +3,7 @@ package io.claviger.cli.options;
 import io.claviger.cli.process.OneLine;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TextFiles;
+import io.claviger.internal.YamlTabs;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -68,19 +69,27 @@ final class FlatYaml {
 
     private Optional<Node> compose() {
         boolean json = file.toLowerCase(Locale.ROOT).endsWith(".json");
-        String text = json ? text().replace('\t', ' ') : text();
+        String text = json ? text().replace('\t', ' ') : YamlTabs.toSpaces(text());
         if (text.contains(":\u00a0")) {
             // Text that is copied from a web page has no-break spaces, which YAML does not take for blanks.
             text = text.replaceAll("(?m)^(\uFEFF?[\\w-]+:)\u00a0", "$1 ");
         }
         try {
-            return new Compose(LoadSettings.builder().setLabel(file).build()).composeString(text);
+            return new Compose(LoadSettings.builder()
+                            .setLabel(file)
+                            .setAllowNonScalarKeys(true)
+                            .build())
+                    .composeString(text);
         } catch (StackOverflowError e) {
             // The parser calls itself for each level, without a limit.
             throw bad(0, "is nested too deeply");
         } catch (MarkedYamlEngineException e) {
+            int line = e.getProblemMark().map(FlatYaml::line).orElse(0);
+            if (text.lines().skip(Math.max(0, line - 1)).limit(1).anyMatch(written -> written.contains("\t"))) {
+                throw bad(line, "is not YAML. Replace the tabs with spaces");
+            }
             throw bad(
-                    e.getProblemMark().map(FlatYaml::line).orElse(0),
+                    line,
                     "is not " + (json ? "JSON" : "YAML") + ": " + e.getProblem() + ". Write each option as KEY: VALUE");
         } catch (YamlEngineException e) {
             throw bad(0, "is not " + (json ? "JSON" : "YAML") + ": " + e.getMessage());
@@ -141,6 +150,9 @@ final class FlatYaml {
             if (!seen.add(key)) {
                 throw bad(line, "key '" + OneLine.of(key) + "' appears twice");
             }
+            if (key.equals("<<")) {
+                throw bad(line, "merging with << is not supported. Write each option in a line of its own");
+            }
             Node value = tuple.getValueNode();
             entries.add(new Entry(key, lists.contains(key) ? list(key, value, line) : value(key, value, line), line));
         }
@@ -187,6 +199,13 @@ final class FlatYaml {
     private ScalarNode scalar(Node node) {
         if (node instanceof ScalarNode scalar) {
             return scalar;
+        }
+        if (node instanceof MappingNode outer
+                && outer.getValue().size() == 1
+                && outer.getValue().get(0).getKeyNode() instanceof MappingNode) {
+            throw bad(
+                    line(node),
+                    "{{…}} is the placeholder of a template, which Claviger does not expand. Write the value itself");
         }
         throw bad(line(node), "a list or a mapping stands where a single value should");
     }

@@ -1,7 +1,9 @@
 package io.claviger.cli.options;
 
+import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.FileNames;
+import io.claviger.internal.Placeholders;
 import io.claviger.internal.StrayCharacters;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
@@ -12,6 +14,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IDefaultValueProvider;
 import picocli.CommandLine.Model.ArgSpec;
@@ -35,9 +39,11 @@ public final class OptionSources implements IDefaultValueProvider {
     public static final String PREFIX = "CLAVIGER_";
 
     private static final String CONFIG = "--config";
+    private static final String PASSWORD = "--password";
+    private static final String URL = "--url";
 
     /** The options whose stray characters are left to their readers, even if there is nothing else. */
-    private static final Set<String> EXACT = Set.of("--password", FileOptions.DATA_DIRECTORY);
+    private static final Set<String> EXACT = Set.of(PASSWORD, FileOptions.DATA_DIRECTORY);
 
     /** Options that control the configuration. A configuration file cannot contain them. */
     private static final Set<String> NOT_IN_FILE = Set.of(CONFIG, "--print-config");
@@ -88,7 +94,36 @@ public final class OptionSources implements IDefaultValueProvider {
         return clientFiles.warnings();
     }
 
+    /** Returns a warning for each password of a command that is a placeholder, from any source. Its arguments must be parsed. */
+    public List<String> placeholderWarnings(CommandSpec command) {
+        return Stream.concat(
+                        warningIf(command.findOption(PASSWORD), Placeholders::isWhole).stream(),
+                        warningIf(command.findOption(URL), Urls::hasPlaceholderAsPassword).stream())
+                .toList();
+    }
+
+    private Optional<String> warningIf(@Nullable OptionSpec option, Predicate<String> isPlaceholder) {
+        if (option == null || textOf(option).filter(isPlaceholder).isEmpty()) {
+            return Optional.empty();
+        }
+        String source = find(option)
+                .filter(value -> option.originalStringValues().isEmpty())
+                .map(Value::source)
+                .orElse(option.longestName());
+        return Optional.of(
+                placeholderWarning(TerminalText.of(source)) + " Write the password itself, or use password-file");
+    }
+
+    /** Returns the warning for a password that is a placeholder, without a remedy. It does not show the password. */
+    public static String placeholderWarning(String source) {
+        return "the password (" + source
+                + ") looks like a placeholder. Claviger does not expand it, so that very text is" + " the password.";
+    }
+
     private String text(OptionSpec option, Value value) {
+        if (option.longestName().equals(URL) && !value.folder().equals(FileNames.WORKING_DIRECTORY)) {
+            return Urls.withFilesIn(value.folder(), value.text());
+        }
         if (!FileOptions.isFile(option)) {
             // The readers of texts decide for themselves. Passwords and the names of locks are such texts.
             boolean isText = option.typeInfo().getAuxiliaryTypes()[0] == String.class;

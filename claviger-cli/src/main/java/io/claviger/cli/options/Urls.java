@@ -1,8 +1,16 @@
 package io.claviger.cli.options;
 
+import io.claviger.internal.Placeholders;
 import io.claviger.internal.StrayCharacters;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -18,6 +26,12 @@ public final class Urls {
     /** Matches the start of the query. A question mark without an option behind it belongs to a password. */
     private static final Pattern QUERY = Pattern.compile("\\?(?=[\\w-]+=|[^@]*$)");
 
+    private static final Pattern PASSWORD = Pattern.compile("(?is)://[^/?:]*:(.*)@|[?&][\\w-]*password=([^&]*)");
+
+    /** Matches an option of a server or a database that names a file. */
+    private static final Pattern FILE =
+            Pattern.compile("([?&](?:password-file|ca|cert|key|sslrootcert|sslcert|sslkey)=)([^&]+)");
+
     private static final String HIDDEN = "***";
 
     private Urls() {}
@@ -32,6 +46,36 @@ public final class Urls {
         String place = QUERY.split(url, 2)[0];
         return place.replaceFirst("(?s)(://[^/?:]*):.*@", "$1@")
                 + query(url, option -> !option.matches("(?is)[\\w-]*password=.*"));
+    }
+
+    /** Returns whether a password in a URL is a placeholder. */
+    static boolean hasPlaceholderAsPassword(String url) {
+        return PASSWORD.matcher(StrayCharacters.remove(url))
+                .results()
+                .anyMatch(found -> Placeholders.isWhole(Objects.requireNonNullElse(found.group(1), found.group(2))));
+    }
+
+    /** Makes the relative names of files absolute, if a directory has these files. Others start from the working directory. */
+    static String withFilesIn(Path folder, String url) {
+        return FILE.matcher(url)
+                .replaceAll(option -> Matcher.quoteReplacement(
+                        option.group(1) + (isIn(folder, option.group(2)) ? encoded(folder) : "") + option.group(2)));
+    }
+
+    private static boolean isIn(Path folder, String encodedName) {
+        try {
+            Path name = Path.of(URLDecoder.decode(encodedName, StandardCharsets.UTF_8));
+            return !name.isAbsolute() && Files.exists(folder.resolve(name));
+        } catch (IllegalArgumentException malformed) {
+            // Reading the URL refuses it.
+            return false;
+        }
+    }
+
+    private static String encoded(Path folder) {
+        return URLEncoder.encode(folder + "/", StandardCharsets.UTF_8)
+                .replace("+", "%20")
+                .replace("%2F", "/");
     }
 
     /** Returns a valid URL with another value for an option. */

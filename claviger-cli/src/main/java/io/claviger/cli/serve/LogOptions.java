@@ -4,17 +4,34 @@ import ch.qos.logback.classic.Level;
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
+import io.claviger.internal.StrayCharacters;
 import java.util.Locale;
+import java.util.stream.Stream;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
 
 /** The options of {@code claviger serve} for its log. */
 @Heading(CommandHelp.MORE)
 final class LogOptions {
     /** From which level on the server logs. */
-    private enum Threshold {
+    enum Threshold {
         ERROR,
         WARN,
         INFO,
         DEBUG
+    }
+
+    /** Also reads the word of Python and of java.util.logging. */
+    public static final class Thresholds implements ITypeConverter<Threshold> {
+        @Override
+        public Threshold convert(String text) {
+            String word = StrayCharacters.remove(text);
+            return Stream.of(Threshold.values())
+                    .filter(level -> level.name().equalsIgnoreCase(word.equalsIgnoreCase("warning") ? "warn" : word))
+                    .findAny()
+                    .orElseThrow(() -> new TypeConversionException(
+                            StrayCharacters.quoted(word) + " is not one of error, warn, info, debug"));
+        }
     }
 
     private enum Format {
@@ -26,6 +43,7 @@ final class LogOptions {
             name = "--log-level",
             label = "warn",
             defaultValue = "warn",
+            converter = Thresholds.class,
             description = "log from here on: error, warn (losses), info (jobs), debug")
     private Threshold level = Threshold.WARN;
 

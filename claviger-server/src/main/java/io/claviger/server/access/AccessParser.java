@@ -76,7 +76,8 @@ final class AccessParser {
     }
 
     private List<String> passwords(Entry field) throws BadSecurityFileException {
-        String expected = "a password must be written as sha256: and 64 hexadecimal digits, never in clear text."
+        String expected = "a password must be written as sha256: and 64 hexadecimal digits, never in clear text"
+                + " or as a placeholder."
                 + " Create one with: claviger access add";
         List<String> hashes = new ArrayList<>();
         for (Item item : yaml.items(field, expected)) {

@@ -2,6 +2,7 @@ package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TextFiles;
+import io.claviger.internal.YamlTabs;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,14 +65,17 @@ final class AccessYaml {
     /** Returns the document; empty if the text has only comments and blanks. */
     Optional<Node> root(String text) throws BadSecurityFileException {
         LoadSettings settings = LoadSettings.builder()
+                // An unquoted {{…}} has such a key, and gets a message with its line later.
+                .setAllowNonScalarKeys(true)
                 .setBufferSize(text.length() + 1)
                 // Aliases are not expanded here, and the limits of the file bound what is read of them.
                 .setMaxAliasesForCollections(Integer.MAX_VALUE)
                 .build();
         try {
             Optional<Node> root = Optional.empty();
-            Iterator<Node> documents =
-                    new Compose(settings).composeAllFromString(text).iterator();
+            Iterator<Node> documents = new Compose(settings)
+                    .composeAllFromString(YamlTabs.toSpaces(text))
+                    .iterator();
             while (documents.hasNext()) {
                 Node document = documents.next();
                 if (!isAbsent(document) && root.isPresent()) {
@@ -101,6 +105,9 @@ final class AccessYaml {
         if (UNQUOTED_STAR.matcher(written).find()) {
             return bad(line, "not YAML. A * at the start of a text needs quotes, as in \"*\": [read]");
         }
+        if (written.contains("${") || written.contains("{{")) {
+            return bad(line, "not YAML. Claviger does not expand a placeholder, so write the value itself");
+        }
         if (written.contains("\t")) {
             return bad(line, "not YAML. Replace the tabs with spaces");
         }
@@ -129,7 +136,9 @@ final class AccessYaml {
             }
             Entry entry = new Entry(scalar.getValue(), scalar, tuple.getValueNode());
             if (scalar.isPlain() && entry.key().equals("<<")) {
-                throw bad(entry.line(), "merging with << is not supported. Use an alias for the whole value");
+                throw bad(
+                        entry.line(),
+                        "merging with << is not supported. Use an alias for the whole value, as in allow: *common");
             }
             Entry first = seen.putIfAbsent(entry.key(), entry);
             if (first != null) {

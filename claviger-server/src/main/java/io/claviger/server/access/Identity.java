@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -102,21 +103,28 @@ public final class Identity {
             }
             boolean isSize = name.equals(RECORD_BYTES);
             Matcher amount = AMOUNT.matcher(StrayCharacters.trim(text));
-            int unit = !amount.matches()
-                    ? -1
-                    : amount.group(2).isEmpty() ? 0 : isSize ? UNITS.indexOf(amount.group(2)) : -1;
-            if (unit < 0 || Long.parseLong(amount.group(1)) > UNLIMITED >> (10 * unit)) {
+            long unit = !amount.matches() ? 0 : amount.group(2).isEmpty() ? 1 : isSize ? bytesOf(amount.group(2)) : 0;
+            if (unit == 0 || Long.parseLong(amount.group(1)) > UNLIMITED / unit) {
                 throw new IllegalArgumentException(name + " must be "
                         + (isSize
                                 ? "a size in B, KiB, MiB or GiB, such as 16MiB"
                                 : "a whole number from 1, such as 200")
                         + ". For no limit, leave it out");
             }
-            long value = Long.parseLong(amount.group(1)) << (10 * unit);
+            long value = Long.parseLong(amount.group(1)) * unit;
             return new Limits(
                     name.equals("sessions") ? value : sessions,
                     name.equals("claims") ? value : claims,
                     isSize ? value : recordBytes);
+        }
+
+        /** Returns the bytes of a unit such as MiB, Mi or MB; 0 if it is unknown. Tools disagree about an M alone. */
+        private static long bytesOf(String unit) {
+            String word = unit.toUpperCase(Locale.ROOT);
+            if (!word.matches("[KMG](I|IB|B)")) {
+                return word.equals("B") ? 1 : 0;
+            }
+            return (long) Math.pow(word.charAt(1) == 'I' ? 1_024 : 1_000, "KMG".indexOf(word.charAt(0)) + 1);
         }
 
         /** Returns the limits that are set, by their names in the file. */
@@ -211,6 +219,11 @@ public final class Identity {
     /** Returns whether this identity has a role on {@code *}. */
     public boolean mayAll(Role role) {
         return names(role).containsAll();
+    }
+
+    /** Returns whether this identity has a role for all names that begin with a prefix. */
+    public boolean mayAllUnder(Role role, String prefix) {
+        return names(role).containsAllUnder(prefix);
     }
 
     /** Returns whether this identity has a role for any name. */

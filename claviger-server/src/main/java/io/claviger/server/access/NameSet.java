@@ -33,9 +33,13 @@ final class NameSet {
     }
 
     boolean contains(String name) {
+        return containsAllUnder(name) || exact.contains(name);
+    }
+
+    boolean containsAllUnder(String name) {
         int at = Arrays.binarySearch(prefixes, name);
         int before = -at - 2;
-        return at >= 0 || (before >= 0 && name.startsWith(prefixes[before])) || exact.contains(name);
+        return at >= 0 || (before >= 0 && name.startsWith(prefixes[before]));
     }
 
     boolean containsAll() {

@@ -54,6 +54,9 @@ class AccessRulesTest {
                 "---\n" + CLEAN + "---\n",
                 "# 🔑 teams\n\n" + CLEAN.replace("\n", "  # why, [not]\n\n"),
                 CLEAN.indent(3),
+                CLEAN.replace(": ", ":\t").replace(", ", ",\t").replace("\n", "\t# why\n\t\n"),
+                CLEAN.replace("16MiB", "16Mi"),
+                CLEAN.replace("16MiB", "16384 kib"),
                 CLEAN.replace("  ", "    "),
                 CLEAN.replace('"', '\''),
                 CLEAN.replace("\"billing/*\"", "billing/*").replace("[read]", "read"),
@@ -84,6 +87,11 @@ class AccessRulesTest {
                                 .map(permission -> permission.pattern() + permission.roles())
                                 .toList())
                 .collect(joining("\n"));
+    }
+
+    @Test
+    void aMegabyteIsDecimal() {
+        assertThat(Limits.NONE.with("record-bytes", "16MB").recordBytes()).isEqualTo(16_000_000);
     }
 
     @Test
@@ -206,7 +214,10 @@ class AccessRulesTest {
                 arguments(CLEAN.replace("200", "0200"), "line 5: sessions must be"),
                 arguments(CLEAN.replace("200", "2KiB"), "line 5: sessions must be"),
                 arguments(CLEAN.replace("200", "2,000"), "line 5: unknown limit '000'"),
-                arguments(CLEAN.replace("16MiB", "16MB"), "line 5: record-bytes must be a size"),
+                arguments(CLEAN.replace("16MiB", "16M"), "line 5: record-bytes must be a size"),
+                arguments(CLEAN.replace(HASH, "${HASH}"), "line 2: not YAML. Claviger does not expand a placeholder"),
+                arguments(CLEAN.replace(HASH, "'$(HASH)'"), "or as a placeholder"),
+                arguments(CLEAN.replace(HASH, "{{ hash }}"), "or as a placeholder"),
                 arguments(CLEAN.replace("16MiB", "17179869184GiB"), "line 5: record-bytes must be a size"),
                 arguments(CLEAN.replace("other", "\"a: b\""), "line 9: invalid identity 'a: b'"),
                 arguments(CLEAN.replace("other", "\"a\\nb\""), "line 9: invalid identity 'a\\x0ab'"),

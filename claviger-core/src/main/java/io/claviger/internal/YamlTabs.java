@@ -1,0 +1,27 @@
+package io.claviger.internal;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Replaces the tabs that separate the parts of a line. YAML allows them, but its library does not. */
+public final class YamlTabs {
+    private static final Pattern QUOTED_OR_BLANKS = Pattern.compile("\"[^\"\\n]*+\"|'[^'\\n]*+'|([ \\t]++)");
+
+    private YamlTabs() {}
+
+    /** Returns a text of the same length. The tabs in indentation and within values stay. */
+    public static String toSpaces(String text) {
+        if (text.indexOf('\t') < 0) {
+            return text;
+        }
+        StringBuilder result = new StringBuilder(text);
+        for (Matcher found = QUOTED_OR_BLANKS.matcher(text); found.find(); ) {
+            char before = found.start() == 0 ? '\n' : text.charAt(found.start() - 1);
+            char after = found.end() == text.length() ? '\n' : text.charAt(found.end());
+            if (found.group(1) != null && (":-,[{".indexOf(before) >= 0 || "#\r\n".indexOf(after) >= 0)) {
+                result.replace(found.start(), found.end(), " ".repeat(found.end() - found.start()));
+            }
+        }
+        return result.toString();
+    }
+}
