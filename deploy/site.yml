@@ -47,6 +47,7 @@ nav:
           - Schedules: reference/job-schedules.md
           - The process of a job: reference/job-process.md
       - Libraries:
+          - Watches: reference/watch-details.md
           - Java: reference/java-details.md
           - Spring and ShedLock: reference/spring-details.md
           - Python: reference/python-details.md

@@ -151,12 +151,12 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public Watch watch(String key, Consumer<? super RecordChange> listener) {
-        return FeedWatch.start(client.watchRecords(new WatchRequest(key(key), false)), executor, listener);
+        return FeedWatch.ofRecords(client, new WatchRequest(key(key), false), listener);
     }
 
     @Override
     public Watch watchPrefix(String prefix, Consumer<? super RecordChange> listener) {
-        return FeedWatch.start(client.watchRecords(new WatchRequest(prefix(prefix), true)), executor, listener);
+        return FeedWatch.ofRecords(client, new WatchRequest(prefix(prefix), true), listener);
     }
 
     /**

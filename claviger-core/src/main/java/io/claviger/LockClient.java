@@ -261,19 +261,19 @@ public interface LockClient extends AutoCloseable {
      */
     default Watch watch(String name, Consumer<? super LockChange> listener) {
         WatchRequest request = new WatchRequest(BackendClient.checked(name), false);
-        return FeedWatch.start(backend().watchLocks(request), backend().executor(), listener);
+        return FeedWatch.ofLocks(backend(), request, listener);
     }
 
     /**
-     * Like {@link #watch}, for all locks whose names start with a prefix, and that the client's identity may see. A server allows 64
-     * such watches. On DynamoDB, each poll scans the table.
+     * Like {@link #watch}, for all locks whose names start with a prefix, and that the client's identity may see. The watch fails
+     * if its roles cover no such name; see also {@link Watch#isPartial}. On DynamoDB, each poll scans the table.
      *
      * @param prefix empty for all locks
      * @throws IllegalArgumentException if the prefix is too long or not well-formed
      */
     default Watch watchPrefix(String prefix, Consumer<? super LockChange> listener) {
         WatchRequest request = new WatchRequest(prefix.isEmpty() ? prefix : BackendClient.checked(prefix), true);
-        return FeedWatch.start(backend().watchLocks(request), backend().executor(), listener);
+        return FeedWatch.ofLocks(backend(), request, listener);
     }
 
     /**

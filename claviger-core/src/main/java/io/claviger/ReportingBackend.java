@@ -81,6 +81,11 @@ final class ReportingBackend implements LockBackend {
     }
 
     @Override
+    public boolean isClientClosed() {
+        return backend.isClientClosed();
+    }
+
+    @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
         return backend.watchLocks(request);
     }

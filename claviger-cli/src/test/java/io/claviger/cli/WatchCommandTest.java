@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.Watch;
 import io.claviger.cli.command.ClientOpener;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.kv.Value;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
+import io.claviger.server.access.AccessRules;
+import io.claviger.server.security.Security;
+import java.io.BufferedReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("full")
 class WatchCommandTest {
@@ -91,6 +98,80 @@ class WatchCommandTest {
                         .get("type")
                         .getAsString())
                 .containsExactly("snapshot", "put", "removed");
+    }
+
+    private static Path access(Path folder, String password) throws Exception {
+        return Files.writeString(
+                folder.resolve("access.yaml"),
+                "deploy:\n  passwords: ['" + AccessRules.hash(password) + "']\n"
+                        + "  allow: {'jobs/deploy/*': [lock], 'jobs/': [lock]}\n");
+    }
+
+    private void restartWith(Path access) throws Exception {
+        stop();
+        server = ClavigerServer.start(ServerConfig.builder()
+                .textPort(0)
+                .grpcPort(ServerConfig.OFF)
+                .security(Security.builder().accessFile(access).build())
+                .build());
+        url = "claviger://127.0.0.1:" + server.fronts().get(0).address().getPort();
+    }
+
+    @Test
+    void W3_aWatchFollowsItsPasswordFile_alsoWhenItsSessionHasEnded(@TempDir Path folder) throws Exception {
+        restartWith(access(folder, "first"));
+        Path password = Files.writeString(folder.resolve("password"), "first");
+        client = LockClient.connect(url + "?session-ttl=0s&password-file=" + password);
+        Lease lease = client.lock("jobs/deploy/old").acquire();
+        Watch watch = client.watchPrefix("jobs/deploy/", change -> {});
+        Files.writeString(password, "second");
+        access(folder, "second");
+        ToolProcess.until("the server closes the connection", () -> !lease.isValid());
+        ToolProcess.until(
+                "the watch continues or ends",
+                () -> watch.isCurrent() || watch.ended().isDone());
+        assertThat(watch.ended()).isNotDone();
+        assertThat(client.lock("jobs/deploy/new").tryAcquire()).isPresent();
+    }
+
+    @Test
+    void W6_untilFreeNeedsARoleForTheWholePrefix(@TempDir Path folder) throws Exception {
+        restartWith(access(folder, "secret"));
+        assertThat(watch("--password secret --until free --prefix jobs/deploy/").status())
+                .isZero();
+        for (String prefix : List.of("jobs/", "other/")) {
+            InJvm refused = watch("--password secret --until free --prefix " + prefix);
+            assertThat(refused.status()).isEqualTo(125);
+            assertThat(refused.out()).isEmpty();
+            assertThat(refused.err()).contains("Add the role lock or read for '" + prefix + "*'");
+        }
+        InJvm part = watch("--password secret --wait 0s --prefix jobs/");
+        assertThat(part.status()).isZero();
+        assertThat(part.err()).contains("only a part of the prefix");
+    }
+
+    @Test
+    void W8_aWatchThatEndsInAnOutageIsNoSuccess() throws Exception {
+        InJvm watch = watch("--wait 5s deploy");
+        awaitOutput(watch, "snapshot");
+        server.close();
+        assertThat(watch.status()).isEqualTo(125);
+        assertThat(watch.err()).contains("changes may be missing");
+    }
+
+    @Test
+    void aWatchEndsWithTheReaderOfItsOutput() throws Exception {
+        Process watch = new ProcessBuilder(ToolProcess.command(Main.class, "watch", "--url", url, "deploy"))
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
+        try {
+            try (BufferedReader lines = watch.inputReader()) {
+                assertThat(lines.readLine()).contains("snapshot");
+            }
+            assertThat(watch.waitFor()).isZero();
+        } finally {
+            watch.destroyForcibly();
+        }
     }
 
     @Test

@@ -71,7 +71,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         this.connector = connector;
         this.listener = listener;
         this.ttlNanos = settings.sessionTtl().toNanos();
-        this.watches = new RemoteWatches(connector, this::tellOfWatch);
+        this.watches = new RemoteWatches(connector, time, settings.executor(), new ForWatches());
         Timers timers = new Timers();
         this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
         this.pings = new Pings(settings, time, connector::execute, listener, timers);
@@ -131,16 +131,6 @@ final class ClientSession implements Outbox, Reconnection.Target {
     @Override
     public void heartbeat() {
         tell(SendQueue.HEARTBEAT);
-    }
-
-    /** An older server refuses a client that sends an unknown request, so this needs the level of the current connection. */
-    private void tellOfWatch(Request request) {
-        synchronized (this) {
-            if (!attached || !watches.arePushed()) {
-                return;
-            }
-        }
-        tell(request);
     }
 
     /** Adds a request without a number to the next frame. Does nothing without a connection. */
@@ -494,6 +484,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         incoming = null;
         ready = false;
         pings.stop();
+        watches.disconnected();
         // If sending has failed with an exception, this is still set.
         flushing = false;
     }
@@ -616,6 +607,29 @@ final class ClientSession implements Outbox, Reconnection.Target {
     @Override
     public String trouble() {
         return reconnection.trouble();
+    }
+
+    private final class ForWatches implements RemoteWatches.Session {
+        /** An older server refuses a client that sends an unknown request, so this needs the level of the current connection. */
+        @Override
+        public void send(Request request) {
+            synchronized (ClientSession.this) {
+                if (!attached || !watches.arePushed()) {
+                    return;
+                }
+            }
+            tell(request);
+        }
+
+        @Override
+        public boolean isSilent() {
+            return pings.isSilent();
+        }
+
+        @Override
+        public String trouble() {
+            return reconnection.trouble();
+        }
     }
 
     /** Acts on the timers of the heartbeats and the pings. */

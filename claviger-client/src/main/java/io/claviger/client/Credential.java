@@ -39,6 +39,11 @@ final class Credential {
         told = false;
     }
 
+    /** Returns whether the file may have a password that has not been tried yet. Never blocks. */
+    boolean mayHaveAnother() {
+        return file.isPresent() && !told;
+    }
+
     /** Handles the refusal of an attempt with the password {@code sent}. <b>Blocks</b> while it reads the file. */
     synchronized void refused(String sent, String reason) {
         String why = reason;

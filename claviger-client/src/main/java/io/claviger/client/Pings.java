@@ -116,6 +116,11 @@ final class Pings {
         serverAnswers |= answersPing;
     }
 
+    /** Returns whether a ping has been unanswered for so long that a holder would give up. */
+    synchronized boolean isSilent() {
+        return running && !heard && pingTick != 0 && silentTicks >= BOUND_LIMIT_TICKS;
+    }
+
     private void schedule() {
         int connection = connections;
         timer = time.schedule(() -> loop.execute(() -> tick(connection)), TICK_NANOS);

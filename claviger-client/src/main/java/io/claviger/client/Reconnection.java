@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The first session must open within the connect timeout. After that, the client reconnects for as long as it lives. A client that
  * connects on first use has no such timeout. If a server refuses this client, the attempts end as soon as there is no valid session left to
- * save. A full disk, full memory or the connection limit never ends them (L9). Another protocol or a failure of TLS ends only the wait for
+ * save, and the password file has no other password. A full disk, full memory or the connection limit never ends them (L9). Another protocol or a failure of TLS ends only the wait for
  * the first session, and only if it is the answer of all servers.
  */
 final class Reconnection {
@@ -185,7 +185,7 @@ final class Reconnection {
             failures++;
             delay = failures % servers.size() != 0 ? 0 : delayNanos(round(awaited));
         }
-        if (ofAll.refused() && (first || (!ofAll.stranger() && !target.isAlive()))) {
+        if (ofAll.refused() && (first || (!ofAll.stranger() && !target.isAlive() && !credential.mayHaveAnother()))) {
             giveUp(ending.toException());
         } else if (first && leftNanos() <= delay) {
             giveUp(ofAll.toTimeout());

@@ -131,6 +131,11 @@ final class RemoteBackend implements LockBackend {
     }
 
     @Override
+    public boolean isClientClosed() {
+        return claims.isClosed();
+    }
+
+    @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
         return session.watches()
                 .feed(

@@ -5,8 +5,11 @@ import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.Selection;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
+import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.Refusals;
+import io.claviger.spi.TimeSource;
+import io.claviger.watch.WatchLog;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -15,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,18 +30,40 @@ import org.jspecify.annotations.Nullable;
  */
 final class RemoteWatches {
     private final Connector connector;
-
-    /** Sends a request, if the server has accepted the connection and has watches. */
-    private final Consumer<Request> sender;
+    private final TimeSource time;
+    private final Executor callbacks;
+    private final Session session;
 
     private final Map<Long, Feed<?>> open = new LinkedHashMap<>();
     private final AtomicLong ids = new AtomicLong();
     private volatile boolean pushed = true;
     private @Nullable String endReason;
 
-    RemoteWatches(Connector connector, Consumer<Request> sender) {
+    /** The number of the connection that a server has accepted; 0 = there is none. */
+    private volatile int connection;
+
+    private int connections;
+    private volatile boolean isUsed;
+    private TimeSource.@Nullable Timer outage;
+    private boolean isOutageLogged;
+
+    /** The session of the client. */
+    interface Session {
+        /** Sends a request, if the server has accepted the connection and has watches. */
+        void send(Request request);
+
+        /** Returns whether the server has stopped answering on a connection that stays open. Thread-safe. */
+        boolean isSilent();
+
+        /** Returns why there is no connection. */
+        String trouble();
+    }
+
+    RemoteWatches(Connector connector, TimeSource time, Executor callbacks, Session session) {
         this.connector = connector;
-        this.sender = sender;
+        this.time = time;
+        this.callbacks = callbacks;
+        this.session = session;
     }
 
     /** Returns a new feed. Thread-safe. */
@@ -58,11 +83,52 @@ final class RemoteWatches {
 
     /** Continues the watches on a connection that a server has accepted. */
     void connected(int level) {
+        connection = ++connections;
+        stopOutage();
+        if (isOutageLogged) {
+            isOutageLogged = false;
+            log(WatchLog::resumed);
+        }
         boolean pollsAlready = !pushed;
         pushed = level > Protocol.LEVEL_WITHOUT_WATCHES;
         if (pushed || !pollsAlready) {
             List.copyOf(open.values()).forEach(Feed::ask);
         }
+    }
+
+    /** Notes that the connection has ended. Thread-safe. */
+    void disconnected() {
+        connection = 0;
+        if (isUsed) {
+            connector.execute(this::timeOutage);
+        }
+    }
+
+    private void timeOutage() {
+        if (connection == 0 && outage == null && !isOutageLogged && endReason == null) {
+            outage = time.schedule(() -> connector.execute(this::logOutage), WatchLog.OUTAGE_NANOS);
+        }
+    }
+
+    private void logOutage() {
+        if (outage != null && !open.isEmpty()) {
+            isOutageLogged = true;
+            String trouble = session.trouble();
+            log(() -> WatchLog.interrupted(trouble));
+        }
+        stopOutage();
+    }
+
+    private void stopOutage() {
+        if (outage != null) {
+            outage.cancel();
+            outage = null;
+        }
+    }
+
+    /** A log may block, and the loop sends the heartbeats of all clients. */
+    private void log(Runnable line) {
+        Callbacks.run(callbacks, line);
     }
 
     void answered(Response.OfWatch answer) {
@@ -87,6 +153,7 @@ final class RemoteWatches {
     void end(String reason) {
         connector.execute(() -> {
             endReason = reason;
+            stopOutage();
             List.copyOf(open.values()).forEach(Feed::ask);
         });
     }
@@ -96,11 +163,18 @@ final class RemoteWatches {
         private final Selection selection;
         private final Function<ChangeBatch, List<C>> events;
         private final Supplier<ChangeFeed<C>> polling;
-        private @Nullable ChangeFeed<C> poller;
+        private volatile @Nullable ChangeFeed<C> poller;
         private @Nullable CompletableFuture<List<C>> asked;
         private long position;
         private long view;
         private boolean closed;
+        private volatile boolean partial;
+
+        /** The latest connection whose server had no further changes. */
+        private int answeredOn;
+
+        /** The same, once the listener has handled that answer. */
+        private volatile int currentOn;
 
         Feed(Selection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
             this.selection = selection;
@@ -115,10 +189,24 @@ final class RemoteWatches {
                 if (!closed) {
                     open.put(id, this);
                     asked = next;
+                    isUsed = true;
+                    timeOutage();
                     ask();
                 }
             });
             return next;
+        }
+
+        @Override
+        public boolean isCurrent() {
+            int now = connection;
+            ChangeFeed<C> polled = poller;
+            return now != 0 && !session.isSilent() && (polled == null ? currentOn == now : polled.isCurrent());
+        }
+
+        @Override
+        public boolean isPartial() {
+            return partial;
         }
 
         private void ask() {
@@ -129,7 +217,8 @@ final class RemoteWatches {
                 fail(new RejectedException(endReason));
             } else if (pushed) {
                 stopPolling();
-                sender.accept(new Request.Watch(id, selection, position, view));
+                currentOn = answeredOn;
+                session.send(new Request.Watch(id, selection, position, view));
             } else {
                 poll();
             }
@@ -138,6 +227,8 @@ final class RemoteWatches {
         private void received(Response.Changes changes) {
             position = changes.batch().position();
             view = changes.view();
+            partial = changes.partial();
+            answeredOn = changes.more() ? answeredOn : connection;
             if (changes.batch().isEmpty()) {
                 ask();
             } else {
@@ -190,7 +281,7 @@ final class RemoteWatches {
                 asked = null;
                 stopPolling();
                 if (open.remove(id) != null) {
-                    sender.accept(new Request.Unwatch(id));
+                    session.send(new Request.Unwatch(id));
                 }
             });
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.Watch;
+import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.election.Leader;
 import io.claviger.election.LeaderElection;
 import io.claviger.engine.ChangeLog;
@@ -15,15 +16,35 @@ import io.claviger.spi.Callbacks;
 import io.claviger.spi.WatchRequest;
 import io.claviger.watch.FeedWatch;
 import io.claviger.watch.PollingFeed;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RemoteWatchesTest extends VirtualFixture {
     private final List<String> seen = new CopyOnWriteArrayList<>();
+
+    private final List<LogRecord> logged = new CopyOnWriteArrayList<>();
+    private final Logger logger = Logger.getLogger(Watch.class.getName());
+
+    @BeforeEach
+    void collectLog() {
+        logger.setFilter(line -> !logged.add(line));
+    }
+
+    @AfterEach
+    void restoreLog() {
+        logger.setFilter(null);
+    }
 
     private void note(RecordChange change) {
         seen.add(
@@ -85,18 +106,106 @@ class RemoteWatchesTest extends VirtualFixture {
         Lease lease = take(a, "lock");
         Semaphore entered = new Semaphore(0);
         Semaphore mayReturn = new Semaphore(0);
-        FeedWatch.start(a.backend.watchRecords(new WatchRequest("key", false)), Callbacks.defaultExecutor(), change -> {
-            note(change);
-            entered.release();
-            mayReturn.acquireUninterruptibly();
-        });
+        Watch watch = FeedWatch.start(
+                a.backend.watchRecords(new WatchRequest("key", false)),
+                Callbacks.defaultExecutor(),
+                a.backend.time(),
+                change -> {
+                    note(change);
+                    entered.release();
+                    mayReturn.acquireUninterruptibly();
+                },
+                failure -> seen.add(failure.toString()));
         entered.acquireUninterruptibly();
         IntStream.rangeClosed(1, 60).forEach(i -> put(Integer.toString(i)));
         assertThat(lease.isValid()).isTrue();
         assertThat(seen).containsExactly("[]");
-        mayReturn.release(2);
+        mayReturn.release();
         entered.acquireUninterruptibly();
         assertThat(seen).containsExactly("[]", "[60]");
+        assertThat(watch.isCurrent()).isTrue();
+        passSeconds(11);
+        assertThat(watch.isCurrent()).as("the listener is late").isFalse();
+        mayReturn.release();
+    }
+
+    @Test
+    void W8_aWatchIsNotCurrentUntilItHasCaughtUp_andALongOutageIsLoggedOnce() {
+        List<Watch> own = new ArrayList<>();
+        List<Boolean> currentInListener = new CopyOnWriteArrayList<>();
+        Watch watch = a.locks
+                .keyValues()
+                .watchPrefix("k", change -> own.forEach(it -> currentInListener.add(it.isCurrent())));
+        Watch quiet = a.locks.watch("quiet", change -> {});
+        network.settle();
+        own.add(watch);
+        put("live");
+        assertThat(List.of(watch, quiet)).allMatch(Watch::isCurrent);
+
+        a.refuse(true);
+        a.cut();
+        network.settle();
+        assertThat(List.of(watch, quiet)).noneMatch(Watch::isCurrent);
+        // These need two answers.
+        IntStream.range(0, 3).forEach(i -> b.locks.keyValues().put("k", Value.bytes(new byte[Limits.MAX_VALUE_BYTES])));
+        passSeconds(4);
+        assertThat(logged).isEmpty();
+        passSeconds(60);
+        a.refuse(false);
+        passSeconds(2);
+        assertThat(List.of(watch, quiet)).allMatch(Watch::isCurrent);
+        assertThat(currentInListener).containsExactly(true, false, false, false);
+        assertThat(logged).map(LogRecord::getLevel).containsExactly(Level.WARNING, Level.INFO);
+        watch.close();
+        assertThat(watch.isCurrent()).isFalse();
+    }
+
+    @Test
+    void W8_aSilentServerMakesAWatchNotCurrent_withEveryKindOfSession_andIfItPolls() {
+        for (boolean polls : List.of(false, true)) {
+            for (Duration ttl : List.of(TTL, Duration.ZERO)) {
+                network.lacksWatches = polls;
+                VirtualClient client = network.client(RemoteConfig.builder().sessionTtl(ttl));
+                Watch watch = client.locks.watch("lock", change -> {});
+                passSeconds(1);
+                assertThat(watch.isCurrent()).isTrue();
+                client.holdUp(true);
+                IntStream.range(0, 60).forEach(tick -> passSeconds(0.25));
+                assertThat(watch.isCurrent()).as("%s %s", polls, ttl).isFalse();
+                client.holdUp(false);
+                IntStream.range(0, 20).forEach(tick -> passSeconds(1));
+                assertThat(watch.isCurrent()).as("%s %s", polls, ttl).isTrue();
+                client.locks.close();
+            }
+        }
+    }
+
+    @Test
+    void W8_aFailureIsLogged_butNotTheEndOfTheClient() {
+        IllegalStateException thrown = new IllegalStateException("thrown by a listener");
+        a.locks.keyValues().watchPrefix("config/", change -> {
+            throw thrown;
+        });
+        Watch orphan = b.locks.watch("lock", change -> {});
+        network.settle();
+        b.locks.close();
+        assertThat(failure(orphan.ended())).hasMessage("the client is closed");
+        assertThat(logged).singleElement().satisfies(line -> {
+            assertThat(line.getMessage()).startsWith("the watch of the records 'config/*' has ended");
+            assertThat(line.getThrown()).isSameAs(thrown);
+        });
+    }
+
+    @Test
+    void W8_aPrefixThatOutgrowsASnapshotGetsOneWarning() {
+        a.locks.keyValues().watchPrefix("k", change -> {});
+        network.settle();
+        for (String key : "0 1 2 3 4 5 6 7 8 9 9 9 a b".split(" ", -1)) {
+            b.locks.keyValues().put("k" + key, Value.bytes(new byte[Limits.MAX_VALUE_BYTES]));
+            network.settle();
+            assertThat(logged).as(key).hasSize(Character.isDigit(key.charAt(0)) ? 0 : 1);
+        }
+        assertThat(logged.get(0).getMessage()).contains("'k*' has grown beyond");
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.claviger.spi.LockBackend;
 import io.claviger.spi.WatchRequest;
 import io.claviger.watch.FeedWatch;
 import io.claviger.watch.PollingFeed;
+import io.claviger.watch.WatchLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -38,25 +39,29 @@ public final class LeaderObservation implements AutoCloseable {
     }
 
     private void follow(ChangeFeed<LockChange> feed) {
-        Watch watch = FeedWatch.start(feed, backend.executor(), change -> {
+        Consumer<LockChange> listener = change -> {
             if (!closed.isDone()) {
                 leaders.accept(change);
             }
-        });
+        };
+        Watch watch =
+                FeedWatch.start(feed, backend.executor(), backend.time(), listener, failure -> failed(feed, failure));
         var unused = closed.thenRun(watch::close);
-        unused = watch.ended().exceptionally(failure -> {
-            if (Reasons.has(failure, Denial.LIMIT) && !(feed instanceof PollingFeed)) {
-                // Unlike watches, observations have no limit.
-                follow(PollingFeed.ofLocks(backend, request));
-            } else if (Callbacks.cause(failure) instanceof RejectedException refusal
-                    && (Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.TABLE))) {
-                // Otherwise the listener would wait for a leader for ever, and nobody would know why.
-                Callbacks.run(backend.executor(), () -> {
-                    throw refusal;
-                });
-            }
-            return null;
-        });
+    }
+
+    private void failed(ChangeFeed<LockChange> feed, Throwable failure) {
+        if (Reasons.has(failure, Denial.LIMIT) && !(feed instanceof PollingFeed)) {
+            // Unlike watches, observations have no limit.
+            follow(PollingFeed.ofLocks(backend, request));
+        } else if (failure instanceof RejectedException refusal
+                && (Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.TABLE))) {
+            // Otherwise the listener would wait for a leader for ever, and nobody would know why.
+            Callbacks.run(backend.executor(), () -> {
+                throw refusal;
+            });
+        } else if (!backend.isClientClosed()) {
+            WatchLog.failed(WatchLog.describe("election", request), failure);
+        }
     }
 
     /**

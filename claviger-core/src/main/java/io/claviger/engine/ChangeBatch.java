@@ -8,6 +8,19 @@ import java.util.List;
  * @param position the index of the command up to which the watcher is informed afterwards
  */
 public record ChangeBatch(long position, boolean isSnapshot, List<Change> changes) {
+    /** The memory of a change without its texts and its value. */
+    private static final int CHANGE_BYTES = 64;
+
+    /** Returns the approximate memory of a change. */
+    public static long bytesOf(Change change) {
+        return (long) CHANGE_BYTES + change.textLength() + change.valueLength();
+    }
+
+    /** Returns the approximate memory of all changes. */
+    public long bytes() {
+        return changes.stream().mapToLong(ChangeBatch::bytesOf).sum();
+    }
+
     /** Returns whether this only advances the position. */
     public boolean isEmpty() {
         return !isSnapshot && changes.isEmpty();

@@ -56,18 +56,26 @@ public final class ChangeCursor {
      * @return empty if a snapshot is needed, and exceeds {@link SnapshotSize}
      */
     public Optional<ChangeBatch> read(Predicate<String> visible) {
-        long newest = log.state().lastIndex;
-        if (waits) {
-            return Optional.of(new ChangeBatch(newest, false, List.of()));
-        }
-        Predicate<String> names = name -> selection.contains(name) && visible.test(name);
-        Optional<ChangeBatch> batch = changes(names).or(() -> snapshot(names));
-        position = batch.map(ChangeBatch::position).orElse(NO_POSITION);
-        if (position == newest) {
+        Optional<ChangeBatch> batch =
+                changes(visible).or(() -> snapshot(visible).map(WatchSnapshot::batch));
+        batch.ifPresentOrElse(this::advance, this::reset);
+        return batch;
+    }
+
+    /** Returns the next changes without moving this cursor. They may be none. Empty if a snapshot is needed. */
+    public Optional<ChangeBatch> changes(Predicate<String> visible) {
+        return waits
+                ? Optional.of(new ChangeBatch(log.state().lastIndex, false, List.of()))
+                : fromRing(name -> selection.contains(name) && visible.test(name));
+    }
+
+    /** Moves this cursor behind a batch that was made for it since the newest command. */
+    public void advance(ChangeBatch batch) {
+        position = batch.position();
+        if (!waits && position == log.state().lastIndex) {
             waits = true;
             log.topicOf(selection).waiting().add(this);
         }
-        return batch;
     }
 
     /** Returns how many commands the next read has to search at most. */
@@ -82,7 +90,7 @@ public final class ChangeCursor {
     }
 
     /** Returns the changes of as many whole commands as fit; empty if some are missing, or if the first command has too many. */
-    private Optional<ChangeBatch> changes(Predicate<String> names) {
+    private Optional<ChangeBatch> fromRing(Predicate<String> names) {
         ChangeRing ring = log.topicOf(selection).ring();
         if (!ring.isCompleteAfter(position)) {
             return Optional.empty();
@@ -115,7 +123,9 @@ public final class ChangeCursor {
         return slot.change;
     }
 
-    private Optional<ChangeBatch> snapshot(Predicate<String> names) {
+    /** Makes a snapshot without moving this cursor; empty if it exceeds {@link SnapshotSize}. For a prefix of locks, this reads all names. */
+    public Optional<WatchSnapshot> snapshot(Predicate<String> visible) {
+        Predicate<String> names = name -> selection.contains(name) && visible.test(name);
         SnapshotSize size = new SnapshotSize();
         List<Change> entries = new ArrayList<>();
         Consumer<Change> add = entry -> {
@@ -130,7 +140,7 @@ public final class ChangeCursor {
         } else {
             forEachRecord(names, size, add);
         }
-        return size.fits() ? Optional.of(new ChangeBatch(log.state().lastIndex, true, entries)) : Optional.empty();
+        return size.fits() ? Optional.of(new WatchSnapshot(log, selection, entries)) : Optional.empty();
     }
 
     private void forEachHolder(Predicate<String> names, Consumer<Change> action) {

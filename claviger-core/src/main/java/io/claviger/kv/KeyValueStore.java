@@ -268,7 +268,8 @@ public interface KeyValueStore {
     }
 
     /**
-     * Like {@link #watch}, for all records whose keys start with a prefix, and that the client's identity may read.
+     * Like {@link #watch}, for all records whose keys start with a prefix, and that the client's identity may read. The watch
+     * fails if its roles cover no such key; see also {@link Watch#isPartial}.
      *
      * @param prefix empty for all records
      * @throws IllegalArgumentException if the prefix is too long or not well-formed

@@ -130,6 +130,11 @@ public final class LocalBackend implements LockBackend {
     }
 
     @Override
+    public boolean isClientClosed() {
+        return closed.get();
+    }
+
+    @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
         return watches.feed(new Selection(true, request.name(), request.isPrefix()), ApiChanges::ofLocks);
     }

@@ -17,6 +17,19 @@ public interface ChangeFeed<C> extends AutoCloseable {
      */
     CompletableFuture<List<C>> next();
 
+    /**
+     * Returns false from a failure of the backend until {@link #next} is called after the events that it has delayed. Never blocks.
+     * See {@link io.claviger.Watch#isCurrent}.
+     */
+    default boolean isCurrent() {
+        return true;
+    }
+
+    /** Returns the result of {@link io.claviger.Watch#isPartial}. Never blocks. */
+    default boolean isPartial() {
+        return false;
+    }
+
     /** Frees the resources of this feed. Its futures need not complete afterwards. A second call has no effect. */
     @Override
     void close();

@@ -82,6 +82,11 @@ public interface LockBackend extends AutoCloseable {
         return PollingFeed.ofRecords(this, request);
     }
 
+    /** Returns whether this client was closed. The watches that fail for this reason are not logged. */
+    default boolean isClientClosed() {
+        return false;
+    }
+
     /**
      * Returns the key-value store of this client. Each call returns the same object.
      *

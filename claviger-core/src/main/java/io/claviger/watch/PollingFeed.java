@@ -33,6 +33,9 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
         default void succeeded() {}
     }
 
+    /** After a poll has been unanswered for this long, the feed is not current: 10 s. */
+    private static final long SLOW_NANOS = 10_000_000_000L;
+
     private final TimeSource time;
     private final Failures failures;
     private final long pauseNanos;
@@ -42,6 +45,10 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
     private final Function<C, Object> content;
 
     private volatile @Nullable Object told;
+    private volatile boolean isCaughtUp;
+
+    /** When the unanswered poll began; null = there is none. */
+    private volatile @Nullable Long askedNanos;
 
     /** Guarded by this, like the field below. */
     private boolean closed;
@@ -63,7 +70,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
 
     /** Returns a feed of the holders of locks. */
     public static ChangeFeed<LockChange> ofLocks(LockBackend backend, WatchRequest request) {
-        return ofLocks(backend, request, PollingFeed::isPermanent);
+        return ofLocks(backend, request, new LoggedFailures(backend.time()));
     }
 
     /** Returns a feed of the holders of locks, for a backend that handles failed polls itself. */
@@ -82,17 +89,13 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
 
     private static LockChange snapshot(Map<String, List<Holder>> locks) {
         SnapshotSize size = new SnapshotSize();
-        locks.forEach((name, holders) -> holders.forEach(holder -> count(
-                size,
-                name.length()
-                        + holder.label().length()
-                        + holder.actor().orElse("").length())));
+        locks.forEach((name, holders) -> holders.forEach(holder -> count(size, Growth.lengthOf(name, holder))));
         return new LockChange.Snapshot(locks);
     }
 
     /** Returns a feed of records. */
     public static ChangeFeed<RecordChange> ofRecords(LockBackend backend, WatchRequest request) {
-        return ofRecords(backend, request, PollingFeed::isPermanent);
+        return ofRecords(backend, request, new LoggedFailures(backend.time()));
     }
 
     /** Returns a feed of records, for a backend that handles failed polls itself. */
@@ -117,9 +120,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
             KeyValueBackend store, String prefix, String after, List<Entry> entries, SnapshotSize size) {
         return store.list(prefix, new ListOptions(after, ListOptions.MAX_LIMIT, ReadConsistency.CONSISTENT))
                 .thenCompose(page -> {
-                    page.entries()
-                            .forEach(entry -> count(
-                                    size, entry.key().length() + entry.value().length()));
+                    page.entries().forEach(entry -> count(size, Growth.lengthOf(entry)));
                     entries.addAll(page.entries());
                     return page.next()
                             .map(last -> list(store, prefix, last, entries, size))
@@ -140,21 +141,36 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
         if (told == null) {
             poll(events);
         } else {
+            isCaughtUp = true;
             pollLater(events);
         }
         return events;
     }
 
+    @Override
+    public boolean isCurrent() {
+        return !isSlow() && isCaughtUp;
+    }
+
+    private boolean isSlow() {
+        Long asked = askedNanos;
+        return asked != null && time.nanoTime() - asked > SLOW_NANOS;
+    }
+
     private void poll(CompletableFuture<List<C>> events) {
+        askedNanos = time.nanoTime();
         var unused = CompletableFuture.completedFuture(query)
                 .thenCompose(Supplier::get)
                 .whenComplete((snapshot, failure) -> {
+                    isCaughtUp = failure == null && isCurrent();
+                    askedNanos = null;
                     if (failure == null) {
                         failures.succeeded();
                     }
                     if (failure != null && failures.endsWatch(Callbacks.cause(failure))) {
                         events.completeExceptionally(failure);
                     } else if (failure != null || content.apply(snapshot).equals(told)) {
+                        isCaughtUp = failure == null;
                         pollLater(events);
                     } else {
                         told = content.apply(snapshot);
@@ -168,6 +184,39 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
         return failure instanceof RejectedException
                 || failure instanceof IllegalArgumentException
                 || failure instanceof UnsupportedOperationException;
+    }
+
+    /** Logs an outage once. */
+    private static final class LoggedFailures implements Failures {
+        private final TimeSource time;
+        private @Nullable Long sinceNanos;
+        private boolean isLogged;
+
+        LoggedFailures(TimeSource time) {
+            this.time = time;
+        }
+
+        @Override
+        public synchronized boolean endsWatch(Throwable failure) {
+            if (isPermanent(failure)) {
+                return true;
+            }
+            sinceNanos = sinceNanos == null ? time.nanoTime() : sinceNanos;
+            if (!isLogged && time.nanoTime() - sinceNanos >= WatchLog.OUTAGE_NANOS) {
+                isLogged = true;
+                WatchLog.interrupted(String.valueOf(failure.getMessage()));
+            }
+            return false;
+        }
+
+        @Override
+        public synchronized void succeeded() {
+            if (isLogged) {
+                WatchLog.resumed();
+            }
+            isLogged = false;
+            sinceNanos = null;
+        }
     }
 
     private synchronized void pollLater(CompletableFuture<List<C>> events) {

@@ -60,8 +60,10 @@ public sealed interface Response {
      * The next changes of a watch, a snapshot, or only a new position.
      *
      * @param view stands for the roles of the client, which repeats it with the position
+     * @param partial whether these roles cover only a part of the prefix
+     * @param more whether the watch is still behind after this batch
      */
-    record Changes(long watch, long view, ChangeBatch batch) implements OfWatch {}
+    record Changes(long watch, long view, ChangeBatch batch, boolean partial, boolean more) implements OfWatch {}
 
     /** The server has ended a watch. */
     record WatchRefused(long watch, Reason reason, String message) implements OfWatch {

@@ -39,13 +39,17 @@ final class WatchCodec {
         out.writeNumber(changes.batch().position());
         out.writeFlag(changes.batch().isSnapshot());
         out.writeAll(changes.batch().changes(), change -> writeChange(change, out));
+        out.writeFlag(changes.partial());
+        out.writeFlag(changes.more());
     }
 
     static Response.Changes readChanges(ByteReader in) {
         return new Response.Changes(
                 in.readNumber(),
                 in.readNumber(),
-                new ChangeBatch(in.readNumber(), in.readFlag(), in.readAll(() -> readChange(in.readPart()))));
+                new ChangeBatch(in.readNumber(), in.readFlag(), in.readAll(() -> readChange(in.readPart()))),
+                in.remaining() > 0 && in.readFlag(),
+                in.remaining() > 0 && in.readFlag());
     }
 
     static void write(Response.WatchRefused refused, ByteWriter out) {

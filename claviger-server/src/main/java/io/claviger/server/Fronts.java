@@ -9,7 +9,6 @@ import io.claviger.server.admin.Labels;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.cluster.relay.ClientPort;
 import io.claviger.server.gate.Gate;
-import io.claviger.server.gate.Watches;
 import io.claviger.server.grpc.GrpcFront;
 import io.claviger.server.history.History;
 import io.claviger.server.http.HttpFront;
@@ -44,7 +43,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -131,8 +129,7 @@ final class Fronts implements Service {
 
     private void open(Sockets sockets) throws ServerStartException {
         guard.access().ifPresent(file -> file.addListener(rulesChanged));
-        progress = machineLoop.scheduleWithFixedDelay(
-                gate.watches()::reportProgress, Watches.PROGRESS_SECONDS, Watches.PROGRESS_SECONDS, TimeUnit.SECONDS);
+        progress = gate.watches().start(machineLoop);
         // Open a required socket before the other fronts, so that no client connects if the start fails.
         boolean socketFirst = config.socket().filter(SocketConfig::required).isPresent();
         HttpFront http = new HttpFront(config, guard, gate, machineLoop, ldlm, console());

@@ -165,6 +165,16 @@ abstract class WatchContract extends ReentrantContract {
         assertThatThrownBy(() -> a.watch("", locks::add)).isInstanceOf(IllegalArgumentException.class);
     }
 
+    @Test
+    final void W8_aWatchIsCurrentFromItsSnapshotUntilItsEnd() {
+        Watch watch = b.watch(name(), locks::add);
+        soon("the watch is current", watch::isCurrent);
+        assertThat(locks).containsExactly(new LockChange.Snapshot(Map.of()));
+        assertThat(watch.isPartial()).isFalse();
+        watch.close();
+        assertThat(watch.isCurrent()).isFalse();
+    }
+
     /** A backend that was written before watches may declare all capabilities, and is polled nevertheless. */
     private void needPushes() {
         need(Capability.PUSHED_CHANGES);

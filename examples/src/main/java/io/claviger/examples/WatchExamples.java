@@ -13,7 +13,8 @@ final class WatchExamples {
     private WatchExamples() {}
 
     /** Keeps a thread-safe map equal to the records under {@code config/}. */
-    static Watch followSettings(LockClient client, Map<String, Value> settings) {
+    @SuppressWarnings("FutureReturnValueIgnored")
+    static Watch followSettings(LockClient client, Map<String, Value> settings, Runnable shutDown) {
         Watch watch = client.keyValues().watchPrefix("config/", change -> {
             if (change instanceof RecordChange.Snapshot all) {
                 all.entries().forEach(entry -> settings.put(entry.key(), entry.value()));
@@ -24,6 +25,10 @@ final class WatchExamples {
             } else if (change instanceof RecordChange.Removed gone) {
                 settings.remove(gone.key());
             }
+        });
+        watch.ended().exceptionally(failure -> {
+            shutDown.run();
+            return null;
         });
         return watch;
     }

@@ -27,10 +27,8 @@ import io.claviger.internal.Durations;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -51,12 +49,21 @@ import org.jspecify.annotations.Nullable;
             ""
         },
         usage = "claviger watch [options] (NAME | --prefix PREFIX)",
-        footer = "Exit status: 0 done, 1 not free in time, 123 refused, 125 no server.")
+        footer = {
+            "Exit status: 0 done, 1 not free in time, 123 too many entries,",
+            "125 no server, a missing role or a limit."
+        })
 public final class WatchCommand extends CliCommand {
     private static final String FREE = "free";
 
     /** How long the first snapshot may take beyond {@code --wait}. */
-    private static final long SNAPSHOT_SECONDS = 10;
+    private static final Duration SNAPSHOT_TIME = Duration.ofSeconds(10);
+
+    /** How long a watch may take beyond {@code --wait} to become current again, as in an election. */
+    private static final Duration RECOVERY_TIME = Duration.ofSeconds(2);
+
+    /** How often the command asks whether its watch is current. */
+    private static final Duration LOOK_EVERY = Duration.ofMillis(50);
 
     /** A variable such as CLAVIGER_WAIT is meant for other commands, and must not end a watch. */
     @CommandLineOnly
@@ -91,11 +98,13 @@ public final class WatchCommand extends CliCommand {
     @Argument(label = "NAME", optional = true)
     private @Nullable String name;
 
-    private final CompletableFuture<Void> begun = new CompletableFuture<>();
+    private final CompletableFuture<Watch> started = new CompletableFuture<>();
     private final CompletableFuture<Integer> status = new CompletableFuture<>();
 
-    /** The watched locks that have holders. Used by the listener only. */
-    private final Set<String> taken = new HashSet<>();
+    private volatile boolean hasBegun;
+
+    /** Whether the user knows that names are hidden. Used by the listener only. */
+    private boolean isPartial;
 
     WatchCommand(CliContext context) {
         super(context);
@@ -105,14 +114,8 @@ public final class WatchCommand extends CliCommand {
     protected int run() throws InterruptedException {
         String subject = subject();
         Connection place = Connection.of(connection, name());
-        try (LockClient client = context.opener().openReader(place);
-                Watch watch = start(client, place, subject)) {
-            context.signals().accept(signal -> status.complete(asked.until == null ? 0 : signal.status()));
-            var unused = watch.ended().exceptionally(failure -> {
-                status.completeExceptionally(failure);
-                return null;
-            });
-            return await(place);
+        try (LockClient client = context.opener().openReader(place)) {
+            return follow(client, place, subject);
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof RejectedException refusal) {
                 complain(TerminalText.of(String.valueOf(refusal.getMessage())));
@@ -123,6 +126,26 @@ public final class WatchCommand extends CliCommand {
                         .badUrl("does not support this: " + failed.getCause().getMessage());
             }
             throw Callbacks.thrown(failed);
+        }
+    }
+
+    @SuppressWarnings("try") // The warnings and the reader only need to be closed.
+    private int follow(LockClient client, Connection place, String subject)
+            throws InterruptedException, ExecutionException {
+        Optional<String> prefix = Optional.ofNullable(place.backend().isTable() ? null : asked.prefix);
+        Optional<UntilFree> until = Optional.ofNullable(asked.until).map(free -> new UntilFree(client, prefix));
+        try (WatchWarnings warnings = WatchWarnings.to(line -> complain(TerminalText.of(line)));
+                Watch watch =
+                        asked.records ? watchRecords(client, place, subject) : watchLocks(client, subject, until)) {
+            started.complete(watch);
+            context.signals().accept(signal -> status.complete(until.isEmpty() ? 0 : signal.status()));
+            var unused = watch.ended().exceptionally(failure -> {
+                status.completeExceptionally(failure);
+                return null;
+            });
+            try (OutputReader reader = OutputReader.whenGone(context, this::outputEnded)) {
+                return await(place, watch, until);
+            }
         }
     }
 
@@ -148,40 +171,45 @@ public final class WatchCommand extends CliCommand {
         return subject;
     }
 
-    private Watch start(LockClient client, Connection place, String subject) {
-        ChangeLines lines = new ChangeLines(asked.prefix == null ? subject : subject + "*");
-        if (!asked.records) {
-            Consumer<LockChange> listener = change -> {
-                checkFirst(
-                        subject,
-                        change instanceof LockChange.Snapshot all
-                                && all.holders().isEmpty());
-                print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
-                if (asked.until != null && isFreeAfter(change)) {
-                    status.complete(0);
-                }
-                begun.complete(null);
-            };
-            return asked.prefix == null ? client.watch(subject, listener) : client.watchPrefix(subject, listener);
-        }
+    private Watch watchLocks(LockClient client, String subject, Optional<UntilFree> until) {
+        ChangeLines lines = lines(subject);
+        Consumer<LockChange> listener = change -> {
+            checkFirst(
+                    subject,
+                    change instanceof LockChange.Snapshot all && all.holders().isEmpty());
+            // A refusal must come before the line that says "free".
+            until.ifPresent(free -> free.checkRoles(change, started.join()));
+            print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
+            if (until.isPresent() && until.get().isReachedBy(change, started.join())) {
+                status.complete(0);
+            }
+        };
+        return asked.prefix == null ? client.watch(subject, listener) : client.watchPrefix(subject, listener);
+    }
+
+    private Watch watchRecords(LockClient client, Connection place, String subject) {
         if (!client.capabilities().contains(Capability.KEY_VALUE)) {
             throw place.backend().noRecords();
         }
+        ChangeLines lines = lines(subject);
         Consumer<RecordChange> listener = change -> {
             checkFirst(
                     subject,
                     change instanceof RecordChange.Snapshot all && all.entries().isEmpty());
             print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
-            begun.complete(null);
         };
         return asked.prefix == null
                 ? client.keyValues().watch(subject, listener)
                 : client.keyValues().watchPrefix(subject, listener);
     }
 
+    private ChangeLines lines(String subject) {
+        return new ChangeLines(asked.prefix == null ? subject : subject + "*");
+    }
+
     /** Refuses a name that looks like a mistake, unless it exists. Its watch would be silent, and its lock always free. */
     private void checkFirst(String subject, boolean isEmpty) {
-        if (begun.isDone() || !isEmpty || subject.isEmpty()) {
+        if (hasBegun || !isEmpty || subject.isEmpty()) {
             return;
         }
         if (subject.endsWith("*")) {
@@ -193,39 +221,49 @@ public final class WatchCommand extends CliCommand {
         literal.check(subject);
     }
 
-    private boolean isFreeAfter(LockChange change) {
-        if (change instanceof LockChange.Snapshot all) {
-            taken.clear();
-            taken.addAll(all.holders().keySet());
-        } else if (change instanceof LockChange.Granted granted) {
-            taken.add(granted.name());
-        } else if (change instanceof LockChange.Ended ended && ended.free()) {
-            taken.remove(ended.name());
-        }
-        return taken.isEmpty();
-    }
-
     private void print(List<String> lines) {
-        if (!status.isDone()) {
-            lines.forEach(out()::println);
-            // With --until, the status 0 must mean that the lock is free, even if nothing reads the output.
-            if (out().checkError() && asked.until == null) {
-                status.complete(0);
-            }
+        if (status.isDone()) {
+            return;
+        }
+        boolean wasPartial = isPartial;
+        isPartial = started.join().isPartial();
+        if (isPartial && !wasPartial) {
+            complain("the roles of this identity cover only a part of the prefix. Other names are not shown");
+        }
+        lines.forEach(out()::println);
+        hasBegun = true;
+        if (out().checkError()) {
+            outputEnded();
         }
     }
 
-    private int await(Connection place) throws InterruptedException, ExecutionException {
-        if (asked.limit.isEmpty()) {
-            return status.get();
+    private void outputEnded() {
+        // With --until, the status 0 must mean that the lock is free, even if nothing reads the output.
+        if (asked.until == null) {
+            status.complete(0);
         }
-        if (!isDoneWithin(status, asked.limit.get())
-                && !isDoneWithin(CompletableFuture.anyOf(begun, status), Duration.ofSeconds(SNAPSHOT_SECONDS))) {
-            throw new UnavailableException("the state could not be read in time"
-                    + (place.backend().isTable() ? "" : ". Check the connection with: claviger doctor"));
-        }
-        if (status.complete(asked.until == null ? 0 : NOTHING) && asked.until != null) {
-            complain("not free after " + Durations.format(asked.limit.get()));
+    }
+
+    private int await(Connection place, Watch watch, Optional<UntilFree> until)
+            throws InterruptedException, ExecutionException {
+        long startNanos = System.nanoTime();
+        while (!isDoneWithin(status, LOOK_EVERY)) {
+            boolean isCurrent = watch.isCurrent();
+            Optional<Duration> late = asked.limit
+                    .map(Duration.ofNanos(System.nanoTime() - startNanos)::minus)
+                    .filter(time -> !time.isNegative());
+            if (until.isPresent() && until.get().isReached(watch)) {
+                status.complete(0);
+            } else if (late.isPresent() && isCurrent) {
+                if (status.complete(until.isEmpty() ? 0 : NOTHING) && until.isPresent()) {
+                    complain("not free after " + Durations.format(asked.limit.orElseThrow()));
+                }
+            } else if (late.isPresent() && late.get().compareTo(hasBegun ? RECOVERY_TIME : SNAPSHOT_TIME) > 0) {
+                throw new UnavailableException((hasBegun
+                                ? "the watch is interrupted, so changes may be missing"
+                                : "the state could not be read in time")
+                        + (place.backend().isTable() ? "" : ". Check the connection with: claviger doctor"));
+            }
         }
         return status.get();
     }

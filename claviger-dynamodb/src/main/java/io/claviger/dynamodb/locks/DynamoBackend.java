@@ -227,6 +227,11 @@ public final class DynamoBackend implements LockBackend {
     }
 
     @Override
+    public boolean isClientClosed() {
+        return isClosed();
+    }
+
+    @Override
     public ChangeFeed<LockChange> watchLocks(WatchRequest request) {
         return PollingFeed.ofLocks(this, settings.paced(request), new WatchFailures(this));
     }

@@ -67,7 +67,7 @@ public final class Caller {
         return name;
     }
 
-    /** Returns whether the access file applies to this caller, which is false only for {@link #UNRESTRICTED}. */
+    /** Returns whether the access file applies to this caller, which is false for {@link #UNRESTRICTED}. */
     public boolean isNamed() {
         return file != null;
     }
@@ -93,6 +93,11 @@ public final class Caller {
             known = last;
         }
         return last.identity;
+    }
+
+    /** Returns a caller that keeps the current roles, for several checks that must agree. It is not {@link #isNamed}. */
+    public Caller frozen() {
+        return file == null ? this : new Caller(null, credential, name, new Known(null, identity()));
     }
 
     /** Returns all entries of the file: the same object until the file changes. */

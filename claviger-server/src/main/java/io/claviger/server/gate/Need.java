@@ -1,5 +1,6 @@
 package io.claviger.server.gate;
 
+import io.claviger.engine.Selection;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.Caller;
 import io.claviger.server.access.Role;
@@ -36,6 +37,10 @@ public enum Need {
         this.role = role;
     }
 
+    static Need toSee(Selection selection) {
+        return selection.ofLocks() ? SEE_LOCK : READ_RECORD;
+    }
+
     /** Returns whether a caller may do this. Unlike {@link Gate#refusal}, it records nothing. */
     public boolean isMet(Caller caller, String name) {
         return switch (this) {
@@ -63,6 +68,14 @@ public enum Need {
                 (lockIsEnough ? "lock or " : "")
                         + role.word()
                         + owner.map(pool -> " for " + quoted(pool)).orElse(""));
+    }
+
+    /** Returns the refusal of all names that begin with a prefix. */
+    String denialOfPrefix(Caller caller, String prefix) {
+        return sentence(
+                caller,
+                verb + " any " + (this == SEE_LOCK ? "lock" : "record") + " that begins with " + quoted(prefix),
+                (this == SEE_LOCK ? "lock or " : "") + role.word() + " for " + quoted(prefix + "*"));
     }
 
     static String sentence(Caller caller, String action, String role) {

@@ -15,11 +15,8 @@ import java.util.function.ToLongFunction;
 final class WatchLimits {
     private static final int MAX_WATCHES = 100_000;
 
-    /** The snapshot of such a watch reads all names. */
-    private static final int MAX_LOCK_PREFIXES = 64;
-
     /** The memory of a watch, without the characters of its name. */
-    private static final int WATCH_BYTES = 352;
+    private static final int WATCH_BYTES = 384;
 
     private final List<Limit> limits;
 
@@ -42,7 +39,7 @@ final class WatchLimits {
             if (used + more > most) {
                 return Optional.of("the server has reached its limit of " + words);
             }
-            boolean beyondShare = more > 0 && caller.isNamed() && !Reserve.isLeft(own + more, most - used - more);
+            boolean beyondShare = caller.isNamed() && !Reserve.isLeft(own + more, most - used - more);
             return beyondShare
                     ? Optional.of(caller.name() + " has reached its share of the server's " + words)
                     : Optional.empty();
@@ -58,10 +55,6 @@ final class WatchLimits {
     WatchLimits(long maxBytes) {
         limits = List.of(
                 new Limit(MAX_WATCHES, selection -> 1, "100,000 watches. Close some, or watch a prefix"),
-                new Limit(
-                        MAX_LOCK_PREFIXES,
-                        selection -> selection.ofLocks() && selection.isPrefix() ? 1 : 0,
-                        "64 prefix watches of locks. Close some, or watch locks by name"),
                 new Limit(
                         maxBytes,
                         selection -> WATCH_BYTES

@@ -5,7 +5,9 @@ import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.ChangeLog;
 import io.claviger.engine.Selection;
 import io.claviger.engine.SnapshotSize;
+import io.claviger.engine.WatchSnapshot;
 import io.claviger.server.access.Caller;
+import io.claviger.server.gate.SharedSnapshots.Subject;
 import io.claviger.server.security.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request;
@@ -16,6 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,21 +29,24 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A watch opens within a query, which proves that this server still leads (W2). Roles are checked for each answer. The
  * <b>view</b> of an answer stands for the roles under which it was made. If they have changed since, a prefix watch gets a snapshot,
- * because names may have appeared or disappeared for it (W6).
+ * because names may have appeared or disappeared for it. If no name is left, the watch is refused (W6).
  */
 public final class Watches {
-    /** How often {@link #reportProgress} is due. */
-    public static final long PROGRESS_SECONDS = 10;
+    /** How often quiet watches get a new position. It is also the least time that a client has to read a long answer. */
+    private static final long PROGRESS_SECONDS = 10;
 
     private final Sequencer sequencer;
     private final Audit audit;
     private final MemoryPlan memory;
     private final WatchLimits limits;
+    private final WatchTurns turns;
+    private final SharedSnapshots snapshots = new SharedSnapshots();
     private final Set<Watcher> open = new LinkedHashSet<>();
 
     /** The watches that wait for the next query. Only one query is under way at a time. */
     private final Set<Watcher> opening = new LinkedHashSet<>();
 
+    private @Nullable ScheduledExecutorService timers;
     private boolean asking;
     private boolean closed;
 
@@ -55,6 +64,14 @@ public final class Watches {
         default boolean needsProgress() {
             return true;
         }
+
+        /** Returns whether the owner sends an answer from the objects that it gets. Otherwise it keeps a copy. */
+        default boolean sharesAnswers() {
+            return false;
+        }
+
+        /** Called if the client has not read a long answer for 10 to 20 s, while other watches wait for their turn. */
+        default void overdue() {}
     }
 
     Watches(Sequencer sequencer, Audit audit, MemoryPlan memory) {
@@ -62,6 +79,14 @@ public final class Watches {
         this.audit = audit;
         this.memory = memory;
         this.limits = new WatchLimits(memory.watches());
+        // The rest is for the answer that passes this limit, and for the other responses.
+        this.turns = new WatchTurns(memory.backlog() / 3);
+    }
+
+    /** Starts the periodic work on the engine's thread. Must be called before the fronts open. Cancel the result at the end. */
+    public Future<?> start(ScheduledExecutorService loop) {
+        timers = loop;
+        return loop.scheduleWithFixedDelay(this::endPeriod, PROGRESS_SECONDS, PROGRESS_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Opens a watch, which wakes its owner when it can be read or is refused. The owner must close it in any case. */
@@ -69,7 +94,7 @@ public final class Watches {
         Watcher watcher = new Watcher(owner, request);
         watcher.noRoom = limits.take(owner.caller(), request.selection()).orElse(null);
         if (watcher.noRoom != null) {
-            watcher.run();
+            watcher.wake();
             return watcher;
         }
         open.add(watcher);
@@ -91,40 +116,43 @@ public final class Watches {
         sequencer
                 .query(machine -> {
                     ChangeLog log = machine.keepChanges(ChangeLog.MAX_CHANGES, memory.changes());
-                    batch.forEach(watcher -> watcher.cursor = log.open(watcher.selection, watcher.position, watcher));
+                    batch.forEach(
+                            watcher -> watcher.cursor = log.open(watcher.selection, watcher.position, watcher::wake));
                     return true;
                 })
                 .whenCompleteAsync(
                         (done, failure) -> {
                             for (Watcher watcher : batch) {
                                 watcher.failed = failure != null;
-                                watcher.run();
+                                watcher.wake();
                             }
                             query(loop);
                         },
                         loop);
     }
 
-    /** Gives each waiting watch an empty answer with a new position. Otherwise a quiet watch would be too old for its next connection. */
-    public void reportProgress() {
+    private void endPeriod() {
+        snapshots.clear();
+        turns.endPeriod();
+        // Without a new position, a quiet watch would be too old for its next connection.
         open.stream().filter(watcher -> watcher.owner.needsProgress()).forEach(watcher -> {
             watcher.progressDue = true;
-            watcher.run();
+            watcher.wake();
         });
     }
 
     void rulesChanged() {
-        open.forEach(Watcher::run);
+        open.forEach(Watcher::wake);
     }
 
     /** Makes all watches {@linkplain Watcher#isInterrupted interrupted}, because the fronts are closing. */
     public void close() {
         closed = true;
-        open.forEach(Watcher::run);
+        open.forEach(Watcher::wake);
     }
 
-    /** One watch. Running it wakes its owner. */
-    public final class Watcher implements Runnable {
+    /** One watch. */
+    public final class Watcher implements WatchTurns.Taker {
         private final Owner owner;
         private final long id;
         private final Selection selection;
@@ -133,6 +161,12 @@ public final class Watches {
         private @Nullable ChangeCursor cursor;
         private @Nullable String noRoom;
         private boolean asked = true;
+        private Coverage coverage = Coverage.NONE;
+
+        /** The digest of the roles for which the coverage was found. */
+        private long roles;
+
+        private boolean hasAnswered;
         private boolean progressDue;
         private boolean failed;
 
@@ -145,7 +179,37 @@ public final class Watches {
         }
 
         @Override
-        public void run() {
+        public String identity() {
+            return owner.caller().name();
+        }
+
+        @Override
+        public Subject subject() {
+            return new Subject(selection, coverage == Coverage.PART ? view : 0);
+        }
+
+        @Override
+        public boolean sharesAnswers() {
+            return owner.sharesAnswers();
+        }
+
+        @Override
+        public void afterOthers(Runnable task) {
+            if (timers == null) {
+                owner.later(task);
+            } else if (!closed) {
+                // Unlike a queued task, a scheduled one lets the loop read its sockets first.
+                var unused = timers.schedule(task, 0, TimeUnit.NANOSECONDS);
+            }
+        }
+
+        @Override
+        public void overdue() {
+            owner.overdue();
+        }
+
+        @Override
+        public void wake() {
             if (asked && (cursor != null || noRoom != null || isInterrupted())) {
                 owner.wake(this);
             }
@@ -154,7 +218,7 @@ public final class Watches {
         /** Asks for another answer. Returns false if the request does not continue from the previous one. */
         public boolean continueWith(Request.Watch request) {
             asked = request.equals(new Request.Watch(id, selection, position, view));
-            run();
+            wake();
             return asked;
         }
 
@@ -169,69 +233,102 @@ public final class Watches {
         }
 
         /**
-         * Returns the answer to the latest request, once; empty while there is none. A refusal is the last answer.
+         * Returns the answer to the latest request, once; empty while there is none, or while it waits for its turn. A
+         * refusal is the last answer. After another one, the owner must call {@link #sent} or {@link #close}.
          *
          * @param evenIfEmpty whether an answer without changes is wanted
          */
         public Optional<Response.OfWatch> read(boolean evenIfEmpty) {
-            Optional<Response.OfWatch> answer =
-                    asked && !isInterrupted() ? refusal().or(() -> changes(evenIfEmpty)) : Optional.empty();
-            asked &= answer.isEmpty();
+            if (!asked || isInterrupted()) {
+                return Optional.empty();
+            }
+            // The access file may change at any moment, but all checks for one answer must agree.
+            Caller caller = owner.caller().frozen();
+            Optional<Response.OfWatch> answer = refusal(caller)
+                    .or(() -> Optional.ofNullable(cursor).flatMap(from -> changes(caller, from, evenIfEmpty)));
+            asked = answer.isEmpty();
             return answer;
         }
 
-        private Optional<Response.OfWatch> refusal() {
-            Caller caller = owner.caller();
-            if (selection.isPrefix() ? !caller.isValid() : !maySee(selection.name())) {
-                String denial = need().denial(caller, selection.name());
+        private Optional<Response.OfWatch> refusal(Caller caller) {
+            if (roles != caller.identity().rolesDigest()) {
+                roles = caller.identity().rolesDigest();
+                coverage = Coverage.of(caller, selection);
+            }
+            if (coverage == Coverage.NONE) {
+                Need need = Need.toSee(selection);
+                String denial = selection.isPrefix()
+                        ? need.denialOfPrefix(caller, selection.name())
+                        : need.denial(caller, selection.name());
                 audit.refused(caller, denial);
                 return refused(Reason.NOT_ALLOWED, denial);
             }
             return noRoom == null ? Optional.empty() : refused(Reason.TOO_MANY, noRoom);
         }
 
-        private Optional<Response.OfWatch> changes(boolean evenIfEmpty) {
-            if (cursor == null) {
-                return Optional.empty();
-            }
-            Caller caller = owner.caller();
-            long current = selection.isPrefix() && !caller.maySeeServer()
-                    ? caller.identity().rolesDigest()
-                    : 0;
+        private Optional<Response.OfWatch> changes(Caller caller, ChangeCursor from, boolean evenIfEmpty) {
+            long current = selection.isPrefix() && !caller.maySeeServer() ? roles : 0;
             if (current != view) {
-                cursor.reset();
+                from.reset();
                 view = current;
             }
-            ChangeBatch batch =
-                    cursor.read(name -> !selection.isPrefix() || maySee(name)).orElse(null);
-            if (batch == null) {
-                return refused(Reason.TOO_LARGE, SnapshotSize.TOO_LARGE);
+            Predicate<String> visible =
+                    name -> coverage == Coverage.WHOLE || Need.toSee(selection).isMet(caller, name);
+            Optional<ChangeBatch> changes = from.changes(visible);
+            return changes.isPresent()
+                    ? answer(from, changes.get(), changes.get(), evenIfEmpty)
+                    : answerWithSnapshot(from, visible);
+        }
+
+        private Optional<Response.OfWatch> answerWithSnapshot(ChangeCursor from, Predicate<String> visible) {
+            Optional<WatchSnapshot> found = snapshots.find(subject());
+            if (found.isEmpty()) {
+                boolean scans = selection.ofLocks() && selection.isPrefix();
+                if (scans && !turns.mayScan(this)) {
+                    return Optional.empty();
+                }
+                found = from.snapshot(visible);
+                found.filter(made -> scans || made.batch().bytes() > WatchTurns.SHORT_BYTES)
+                        .ifPresent(made -> snapshots.add(subject(), made));
             }
-            boolean progressed = progressDue && batch.position() != position;
+            return found.isPresent()
+                    ? answer(from, found.get().batch(), found.get(), true)
+                    : refused(Reason.TOO_LARGE, SnapshotSize.TOO_LARGE);
+        }
+
+        private Optional<Response.OfWatch> answer(
+                ChangeCursor from, ChangeBatch batch, Object content, boolean evenIfEmpty) {
+            if (!turns.maySend(this, content, batch.bytes())) {
+                return Optional.empty();
+            }
+            from.advance(batch);
+            // After a reconnect, the first answer tells the client that it is current.
+            boolean progressed =
+                    owner.needsProgress() && (!hasAnswered || (progressDue && batch.position() != position));
             progressDue = false;
             if (batch.isEmpty() && !evenIfEmpty && !progressed) {
                 return Optional.empty();
             }
+            hasAnswered = true;
             position = batch.position();
-            return Optional.of(new Response.Changes(id, view, batch));
+            return Optional.of(
+                    new Response.Changes(id, view, batch, coverage == Coverage.PART, from.commandsBehind() > 0));
+        }
+
+        /** Notes that the latest answer no longer takes memory. */
+        public void sent() {
+            turns.sent(this);
         }
 
         private Optional<Response.OfWatch> refused(Reason reason, String message) {
             return Optional.of(new Response.WatchRefused(id, reason, message));
         }
 
-        private boolean maySee(String name) {
-            return need().isMet(owner.caller(), name);
-        }
-
-        private Need need() {
-            return selection.ofLocks() ? Need.SEE_LOCK : Need.READ_RECORD;
-        }
-
         /** Ends this watch. Closing twice is harmless. */
         public void close() {
             asked = false;
             opening.remove(this);
+            turns.leave(this);
             if (open.remove(this)) {
                 limits.giveBack(owner.caller(), selection);
             }

@@ -69,6 +69,8 @@ public sealed interface Outcome {
         OTHER_WRITE,
         /** The call cannot wait, because too many others do. The request is unchanged. */
         TOO_MANY_WAITING,
+        /** The answer of a watch has waited too long for its turn. */
+        NO_TURN,
         /** The engine gave no answer. The call has perhaps taken effect. */
         UNANSWERED
     }

@@ -521,7 +521,7 @@ public final class NativeStream {
         outbox.sendReady(out);
         reportMemory();
         if (watches != null) {
-            watches.resume();
+            watches.flushed();
         }
         if (sessionEnded && frames.isEmpty() && submitted == answered) {
             finish(false, "the session has ended");

@@ -22,6 +22,7 @@ final class NativeWatches implements Watches.Owner {
     private final Target target;
     private final Map<Long, Watches.Watcher> byId = new HashMap<>();
     private final Set<Watches.Watcher> woken = new LinkedHashSet<>();
+    private final Set<Watches.Watcher> sending = new LinkedHashSet<>();
     private boolean scheduled;
 
     /** The connection. */
@@ -79,8 +80,17 @@ final class NativeWatches implements Watches.Owner {
         resume();
     }
 
-    /** Answers the woken watches in a later turn. Must be called when the connection has room again. */
-    void resume() {
+    /** Must be called after the connection has passed its responses on, and when it has room again. */
+    void flushed() {
+        if (target.hasRoom()) {
+            sending.forEach(Watches.Watcher::sent);
+            sending.clear();
+        }
+        resume();
+    }
+
+    /** Answers the woken watches in a later turn. */
+    private void resume() {
         if (!scheduled && !woken.isEmpty() && target.hasRoom()) {
             scheduled = true;
             later(this::answer);
@@ -104,6 +114,7 @@ final class NativeWatches implements Watches.Owner {
                 work += changes.batch().isSnapshot()
                         ? WORK_PER_TURN
                         : changes.batch().changes().size();
+                sending.add(watcher);
                 target.send(answer);
             } else if (answer != null) {
                 work += WORK_PER_TURN;
@@ -119,6 +130,7 @@ final class NativeWatches implements Watches.Owner {
         if (watcher != null) {
             watcher.close();
             woken.remove(watcher);
+            sending.remove(watcher);
         }
     }
 

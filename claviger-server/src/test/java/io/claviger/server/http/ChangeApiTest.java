@@ -13,6 +13,8 @@ import io.claviger.engine.Selection;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
+import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.net.http.HttpResponse;
@@ -31,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 class ChangeApiTest {
     private static final String OPS = identity("ops", "*=admin");
+
+    private static final String LONG_PREFIX = "a/" + "x".repeat(10_000);
 
     private AccessServer server;
     private TestConnection ops;
@@ -168,21 +172,41 @@ class ChangeApiTest {
     }
 
     @Test
-    void W6_anIdentityLeavesWatchesToTheOthers() {
+    void W6_aPrefixWithoutARoleIsRefused_alsoWhileItsPollWaits() {
+        assertThat(get(403, "of=locks&prefix=b/").get("code").getAsString()).isEqualTo("not_allowed");
+        assertThat(get(200, "of=locks&prefix=").get("partial").getAsBoolean()).isTrue();
+        JsonObject first = get(200, "of=records&prefix=a/");
+        assertThat(first.has("partial")).isFalse();
+        CompletableFuture<JsonObject> waiting = CompletableFuture.supplyAsync(() -> get(
+                403,
+                "of=records&prefix=a/&wait=25&after=" + first.get("position").getAsString()));
+        server.change(OPS, identity("team", "b/*=read"));
+        assertThat(waiting.join().get("message").getAsString()).contains("any record that begins with 'a/'");
+    }
+
+    @Test
+    void W6_anIdentityLeavesWatchesToTheOthers(@TempDir Path directory) {
+        stop();
+        server = new AccessServer(
+                directory,
+                new MemoryPlan(96L << 20),
+                Security.builder(),
+                config -> config,
+                OPS,
+                identity("team", "a/*=read"));
+        ops = server.open("ops");
         try (TestConnection team = server.open("team")) {
-            IntStream.range(0, 70).forEach(i -> get(200, "of=locks&prefix="));
-            assertThat(openPrefixWatches(team)).isEqualTo(57);
-            assertThat(get(429, "of=locks&prefix=").get("message").getAsString())
+            assertThat(openWatches(team)).isEqualTo(91);
+            assertThat(get(429, "of=locks&prefix=" + LONG_PREFIX).get("message").getAsString())
                     .startsWith("team has reached its share");
-            assertThat(openPrefixWatches(ops)).isEqualTo(7);
-            get(200, "of=locks&name=a/1");
+            assertThat(openWatches(ops)).isEqualTo(10);
         }
     }
 
-    private static long openPrefixWatches(TestConnection client) {
-        return IntStream.range(0, 70)
+    private static long openWatches(TestConnection client) {
+        return IntStream.range(0, 110)
                 .filter(id -> {
-                    client.send(new Request.Watch(id, new Selection(true, "", true), 0, 0));
+                    client.send(new Request.Watch(id, new Selection(true, LONG_PREFIX, true), 0, 0));
                     return client.next() instanceof Response.Changes;
                 })
                 .count();

@@ -162,6 +162,9 @@ class NodePortsE2eTest {
     void L14_L15_aNodeKeepsItsPortsAndItsOwnPagesInEveryRole() throws Exception {
         start(config -> config);
         aFollowerAnswersItsOwnPagesAndForwardsTheRest();
+        for (String node : nodes.keySet()) {
+            aPollWaitsUntilItsClientLeaves(node);
+        }
         // A follower that kept the old CA would refuse the new certificate of the leader.
         pki = new TestPki(folder);
         pki.serve(pki.issue("second"));
@@ -191,6 +194,23 @@ class NodePortsE2eTest {
         Objects.requireNonNull(nodes.remove("c")).close();
         await("b", "/node/ready", " 503 ");
         await("b", "/node/metrics", "claviger_node_ready{node=\"b\"} 0");
+    }
+
+    private void aPollWaitsUntilItsClientLeaves(String node) throws IOException {
+        String changes = "/api/v1/changes?of=records&name=quiet";
+        try (Socket socket = connect(node)) {
+            Matcher position = Pattern.compile("\"position\":\"(\\d+)").matcher(get(socket, changes));
+            assertThat(position.find()).isTrue();
+            String next = changes + "&after=" + position.group(1) + "&wait=";
+            long begun = System.nanoTime();
+            assertThat(get(socket, next + "0.1") + get(socket, next + "0.1")).contains("\"changes\":[]");
+            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofMillis(150));
+
+            socket.setSoTimeout(25_000);
+            socket.getOutputStream().write(head("GET " + next + "30", LOGIN).getBytes(ISO_8859_1));
+            socket.shutdownOutput();
+            assertThat(readUntil(socket.getInputStream(), "\r\n")).contains(" 200 ");
+        }
     }
 
     private void changeLeaderWhileProbing() throws Exception {

@@ -1,54 +1,41 @@
 package io.claviger.server.http.locks;
 
-import com.google.gson.Gson;
-import com.google.gson.GsonBuilder;
-import com.google.gson.JsonIOException;
-import com.google.gson.stream.JsonWriter;
-import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Selection;
 import io.claviger.server.http.route.Access;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Call;
-import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.http.route.Departure;
 import io.claviger.server.http.route.Route;
 import io.claviger.server.http.route.UnreadAnswers;
 import io.claviger.server.requests.ChangeRequests;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Wait;
-import io.claviger.wire.Request;
+import io.claviger.wire.Request.Watch;
 import io.claviger.wire.Response;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
-import java.io.BufferedWriter;
-import java.io.IOException;
-import java.io.OutputStreamWriter;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Request;
 
 /** The long poll for changes of records and locks. */
 final class ChangeApi {
-    private static final Logger log = LoggerFactory.getLogger(ChangeApi.class);
-    private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
-    private static final String PATH = "/api/v1/changes";
+    private static final String PATH = Departure.LONG_POLL;
     private static final List<String> PARAMETERS = List.of("of", "name", "prefix", "after", "wait");
 
     /** The index of a command, and perhaps the view of the caller. */
     private static final Pattern POSITION = Pattern.compile("([0-9]{1,18})(?:-([0-9a-f]{1,16}))?");
 
-    /** The memory of a change without its texts and its value. */
-    private static final int CHANGE_BYTES = 64;
-
     private final ChangeRequests changes;
-    private final UnreadAnswers unread;
+    private final ChangeAnswers answers;
 
     ChangeApi(ChangeRequests changes, UnreadAnswers unread) {
         this.changes = changes;
-        this.unread = unread;
+        this.answers = new ChangeAnswers(unread.backlog());
     }
 
     List<Route> routes() {
@@ -67,10 +54,23 @@ final class ChangeApi {
                     "after must be the position of an earlier answer, without quotes. Omit it to get a snapshot");
         }
         long view = after.group(2) == null ? 0 : Long.parseUnsignedLong(after.group(2), 16);
-        Request.Watch request = new Request.Watch(0, selection, Long.parseLong(after.group(1)), view);
+        Watch request = new Watch(0, selection, Long.parseLong(after.group(1)), view);
         Wait wait = LockApi.wait(context, query, "wait");
-        context.future(() -> changes.poll(Call.of(context).caller(), request, wait)
-                .thenAcceptAsync(outcome -> send(outcome, context), Call.threads(context)));
+        Request call = Call.jetty(context);
+        EndPoint client = call.getConnectionMetaData().getConnection().getEndPoint();
+        context.future(() -> {
+            ChangeRequests.Poll poll = changes.poll(Call.of(context).caller(), request, wait, client::close);
+            Request.addCompletionListener(call, failure -> poll.close());
+            Optional<Departure> departure =
+                    wait.nanos() == 0 ? Optional.empty() : Optional.of(Departure.observe(call, poll::abandon));
+            return poll.result()
+                    .thenAcceptAsync(
+                            outcome -> {
+                                departure.ifPresent(Departure::cancel);
+                                send(outcome, context);
+                            },
+                            Call.threads(context));
+        });
     }
 
     private static Selection selection(Fields query) {
@@ -90,9 +90,12 @@ final class ChangeApi {
 
     private void send(Outcome outcome, Context context) {
         if (!(outcome instanceof Outcome.Watched watched)) {
+            if (outcome == Outcome.Plain.NO_TURN) {
+                context.header("Retry-After", "1");
+            }
             Outcomes.send(outcome, context);
         } else if (watched.answer() instanceof Response.Changes found) {
-            stream(found, context);
+            answers.write(found, !prefersMinimal(context), context);
         } else if (watched.answer() instanceof Response.WatchRefused refused) {
             Answer answer = switch (refused.reason()) {
                 case NOT_ALLOWED -> Problem.NOT_ALLOWED.answer(refused.message());
@@ -103,29 +106,8 @@ final class ChangeApi {
         }
     }
 
-    /** As JSON, a snapshot has several times its size, so it is never in memory as a whole. <b>Blocks</b> while the client does not read. */
-    private void stream(Response.Changes found, Context context) {
-        ChangeBatch batch = found.batch();
-        long bytes = batch.changes().stream()
-                .mapToLong(change -> (long) CHANGE_BYTES + change.textLength() + change.valueLength())
-                .sum();
-        if (bytes > HttpLimits.SHORT_ANSWER) {
-            unread.count(context, bytes);
-        }
-        context.contentType(Answer.JSON);
-        try {
-            BufferedWriter text =
-                    new BufferedWriter(new OutputStreamWriter(context.outputStream(), StandardCharsets.UTF_8));
-            JsonWriter out = GSON.newJsonWriter(text).beginObject();
-            out.name("position")
-                    .value(batch.position() + (found.view() == 0 ? "" : "-" + Long.toHexString(found.view())));
-            out.name(batch.isSnapshot() ? "snapshot" : "changes").beginArray();
-            batch.changes().forEach(change -> GSON.toJson(ChangeJson.of(change, !batch.isSnapshot()), out));
-            out.endArray().endObject();
-            text.write('\n');
-            text.flush();
-        } catch (IOException | JsonIOException gone) {
-            log.debug("A client did not read its changes", gone);
-        }
+    /** Returns whether the client has sent {@code Prefer: return=minimal} (RFC 7240). Older servers would refuse a parameter. */
+    private static boolean prefersMinimal(Context context) {
+        return Call.jetty(context).getHeaders().contains("Prefer", "return=minimal");
     }
 }

@@ -11,11 +11,11 @@ import java.util.Locale;
 final class ChangeJson {
     private ChangeJson() {}
 
-    static JsonObject of(Change change, boolean withType) {
+    static JsonObject of(Change change, boolean withType, boolean withText) {
         JsonObject json = new JsonObject();
         if (change instanceof Change.Put put) {
             json.addProperty("type", "put");
-            addRecord(put.record(), json);
+            addRecord(put.record(), withText, json);
         } else if (change instanceof Change.Removed removed) {
             json.addProperty("type", "removed");
             json.addProperty("key", removed.name());
@@ -36,11 +36,13 @@ final class ChangeJson {
         return json;
     }
 
-    private static void addRecord(RecordView record, JsonObject json) {
+    private static void addRecord(RecordView record, boolean withText, JsonObject json) {
         byte[] value = record.value().toArray();
         json.addProperty("key", record.key());
         json.addProperty("version", record.version());
-        JsonSyntax.decode(value).ifPresent(text -> json.addProperty("value", text));
+        if (withText) {
+            JsonSyntax.decode(value).ifPresent(text -> json.addProperty("value", text));
+        }
         json.addProperty("value_base64", Base64.getEncoder().encodeToString(value));
         if (record.leftNanos() != Long.MAX_VALUE) {
             json.addProperty("ttl_seconds", Outcomes.seconds(record.leftNanos()));

@@ -142,6 +142,9 @@ final class Outcomes {
                         "this Idempotency-Key belongs to another write. Use a new key for each write");
             case TOO_MANY_WAITING ->
                 Problem.OVERLOADED.answer("too many calls are waiting. The request stays as it is. Repeat the call");
+            case NO_TURN ->
+                Problem.OVERLOADED.answer(
+                        "many watches are getting long answers, and must take turns. Repeat the call");
             case UNANSWERED ->
                 Problem.UNAVAILABLE.answer(
                         "the server could not finish the call, which has perhaps taken effect. Repeat it");

@@ -1,9 +1,11 @@
 package io.claviger.server.http.node;
 
+import io.claviger.server.http.route.Departure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.DefaultHttpRequest;
@@ -53,6 +55,7 @@ final class ForwardedCall {
     private boolean isWriting;
     private boolean hasEnded;
     private @Nullable Throwable failure;
+    private @Nullable Departure departure;
 
     private enum Body {
         NOT_ASKED_FOR,
@@ -92,6 +95,23 @@ final class ForwardedCall {
             sendBody();
         }
         leader.flush();
+        if (Departure.LONG_POLL.equals(request.getHttpURI().getPath())) {
+            departure = Departure.observe(request, () -> leader.eventLoop().execute(this::passOnDeparture));
+        }
+    }
+
+    /** Makes the leader end its wait. It still answers, because the client may only have closed its sending side. */
+    private void passOnDeparture() {
+        if (!hasStatus && failure == null && leader instanceof DuplexChannel socket) {
+            isLast = true;
+            socket.shutdownOutput();
+        }
+    }
+
+    private void stopObserving() {
+        if (departure != null) {
+            departure.cancel();
+        }
     }
 
     private void sendBody() {
@@ -138,6 +158,7 @@ final class ForwardedCall {
     }
 
     private void begin(HttpResponse head) {
+        stopObserving();
         hasStatus = true;
         response.setStatus(head.status().code());
         HttpFields.Mutable headers = response.getHeaders();
@@ -190,6 +211,7 @@ final class ForwardedCall {
     }
 
     private void fail(Throwable cause) {
+        stopObserving();
         isLast = true;
         leader.close();
         if (response.isCommitted()) {

@@ -1,0 +1,39 @@
+package io.claviger.cli.watch;
+
+import io.claviger.watch.WatchLog;
+import java.util.function.Consumer;
+import java.util.logging.Handler;
+import java.util.logging.LogRecord;
+import java.util.logging.Logger;
+
+/** Turns the log of watches into lines of the command, until it is closed. The command reports a watch's failure itself. */
+final class WatchWarnings extends Handler implements AutoCloseable {
+    private final Logger logger = Logger.getLogger(WatchLog.NAME);
+    private final Consumer<String> lines;
+
+    private WatchWarnings(Consumer<String> lines) {
+        this.lines = lines;
+    }
+
+    static WatchWarnings to(Consumer<String> lines) {
+        WatchWarnings warnings = new WatchWarnings(lines);
+        warnings.logger.setUseParentHandlers(false);
+        warnings.logger.addHandler(warnings);
+        return warnings;
+    }
+
+    @Override
+    public void publish(LogRecord entry) {
+        if (entry.getThrown() == null) {
+            lines.accept(entry.getMessage());
+        }
+    }
+
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {
+        logger.removeHandler(this);
+    }
+}

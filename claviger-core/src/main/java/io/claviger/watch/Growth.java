@@ -1,0 +1,89 @@
+package io.claviger.watch;
+
+import io.claviger.Holder;
+import io.claviger.LockChange;
+import io.claviger.engine.SnapshotSize;
+import io.claviger.kv.Entry;
+import io.claviger.kv.RecordChange;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Warns once when the state of a watch outgrows the limits of a snapshot. The watch still works then, and would fail only at its
+ * next gap, long after the mistake. Used like a listener, by one thread at a time.
+ */
+final class Growth {
+    private final String watch;
+
+    /** The length of each record by its key, or of each holder by its token. */
+    private final Map<Object, Integer> lengths = new HashMap<>();
+
+    private long total;
+    private boolean hasWarned;
+
+    Growth(String watch) {
+        this.watch = watch;
+    }
+
+    static int lengthOf(Entry entry) {
+        return entry.key().length() + entry.value().length();
+    }
+
+    static int lengthOf(String name, Holder holder) {
+        return name.length()
+                + holder.label().length()
+                + holder.actor().orElse("").length();
+    }
+
+    void follow(RecordChange change) {
+        if (change instanceof RecordChange.Snapshot all) {
+            reset();
+            all.entries().forEach(entry -> set(entry.key(), lengthOf(entry)));
+        } else if (change instanceof RecordChange.Put put) {
+            set(put.entry().key(), lengthOf(put.entry()));
+        } else if (change instanceof RecordChange.Removed gone) {
+            remove(gone.key());
+        }
+    }
+
+    void follow(LockChange change) {
+        if (change instanceof LockChange.Snapshot all) {
+            reset();
+            all.holders().forEach((name, holders) -> holders.forEach(holder -> set(name, holder)));
+        } else if (change instanceof LockChange.Granted granted) {
+            set(granted.name(), granted.holder());
+        } else if (change instanceof LockChange.Ended ended) {
+            remove(ended.holder().token());
+        }
+    }
+
+    private void set(String name, Holder holder) {
+        set(holder.token(), lengthOf(name, holder));
+    }
+
+    private void reset() {
+        lengths.clear();
+        total = 0;
+        hasWarned = false;
+    }
+
+    private void set(Object key, int length) {
+        if (hasWarned) {
+            return;
+        }
+        remove(key);
+        lengths.put(key, length);
+        total += length;
+        if (lengths.size() > SnapshotSize.MAX_ENTRIES || total > SnapshotSize.MAX_BYTES) {
+            reset();
+            hasWarned = true;
+            WatchLog.warn(watch + " has grown beyond 10,000 entries or 4 MiB. It will fail at its next snapshot,"
+                    + " as after a restart. Use a longer prefix");
+        }
+    }
+
+    private void remove(Object key) {
+        Integer length = lengths.remove(key);
+        total -= length == null ? 0 : length;
+    }
+}

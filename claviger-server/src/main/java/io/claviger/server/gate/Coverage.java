@@ -1,0 +1,47 @@
+package io.claviger.server.gate;
+
+import io.claviger.engine.Selection;
+import io.claviger.internal.DerivedNames;
+import io.claviger.server.access.Caller;
+import io.claviger.server.access.Permission;
+import io.claviger.server.access.Role;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The part of a watch's names that a caller may see. It depends only on the roles, never on the state (A1). */
+enum Coverage {
+    NONE,
+    PART,
+    WHOLE;
+
+    static Coverage of(Caller caller, Selection selection) {
+        Need need = Need.toSee(selection);
+        String start = selection.name();
+        if (!selection.isPrefix()) {
+            return need.isMet(caller, start) ? WHOLE : NONE;
+        }
+        if (caller.identity().mayAllUnder(Role.READ, start)
+                || (selection.ofLocks() && caller.identity().mayAllUnder(Role.LOCK, start))) {
+            return WHOLE;
+        }
+        List<Permission> permissions = caller.identity().permissions();
+        boolean overlaps = Stream.concat(
+                        Stream.of(start, start + "x", start + "x/x"),
+                        permissions.stream().flatMap(Coverage::examples))
+                .anyMatch(name -> name.startsWith(start) && need.isMet(caller, name));
+        return overlaps ? PART : NONE;
+    }
+
+    /**
+     * Returns a name of each form that a permission can make visible. If a prefix overlaps such a form, either it begins the
+     * example, or its own continuation has that form.
+     */
+    private static Stream<String> examples(Permission permission) {
+        String name = permission.isPrefix() ? permission.stem() + "x" : permission.stem();
+        return Stream.of(
+                name,
+                DerivedNames.itemLock(name, "x"),
+                DerivedNames.poolRecord(name),
+                DerivedNames.onceRecord(name, "x"));
+    }
+}

@@ -1,0 +1,135 @@
+package io.claviger.server.http;
+
+import static io.claviger.server.AccessServer.identity;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.claviger.engine.Change;
+import io.claviger.engine.Limits;
+import io.claviger.engine.Selection;
+import io.claviger.server.AccessServer;
+import io.claviger.server.TestConnection;
+import io.claviger.server.gate.Commands;
+import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.security.Security;
+import io.claviger.wire.Request;
+import io.claviger.wire.Response;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("full")
+class ManyWatchersTest {
+    private static final int VALUES = 9;
+    private static final int CLIENTS = 12;
+
+    private AccessServer server;
+    private TestConnection ops;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        server = new AccessServer(
+                directory,
+                new MemoryPlan(128L << 20),
+                Security.builder(),
+                config -> config,
+                identity("ops", "*=admin"));
+        ops = server.open("ops");
+    }
+
+    @AfterEach
+    void stop() {
+        ops.close();
+        server.close();
+    }
+
+    private static <T> CompletableFuture<T> inThread(Supplier<T> task) {
+        return CompletableFuture.supplyAsync(task, run -> new Thread(run).start());
+    }
+
+    private JsonObject get(String query) {
+        HttpResponse<String> answer = RouteRow.client(server, "ops").send("GET", "/api/v1/changes?" + query, "");
+        if (answer.statusCode() == 503) {
+            return get(query);
+        }
+        assertThat(answer.statusCode()).as(query).isEqualTo(200);
+        return RestClient.json(answer);
+    }
+
+    private static List<Change> snapshot(TestConnection client, boolean ofLocks, String prefix) {
+        client.send(new Request.Watch(1, new Selection(ofLocks, prefix, true), 0, 0));
+        return ((Response.Changes) client.next()).batch().changes();
+    }
+
+    @Test
+    void W7_snapshotsThatExceedTheMemoryTogetherAllArrive() {
+        IntStream.range(0, VALUES).forEach(i -> ops.apply(Commands.put("a/" + i, "x".repeat(Limits.MAX_VALUE_BYTES))));
+        List<CompletableFuture<Integer>> sizes = IntStream.range(0, 2 * CLIENTS)
+                .mapToObj(i -> inThread(() -> {
+                    if (i % 2 == 0) {
+                        return get("of=records&prefix=a/")
+                                .getAsJsonArray("snapshot")
+                                .size();
+                    }
+                    try (TestConnection client = server.open("ops")) {
+                        return snapshot(client, false, "a/").size();
+                    }
+                }))
+                .toList();
+        assertThat(sizes).map(CompletableFuture::join).containsOnly(VALUES);
+    }
+
+    @Test
+    void W7_prefixesOfLocksHaveNoLimitOfTheirOwn_andASharedSnapshotIsNeverOutdated() {
+        IntStream.range(0, 200)
+                .forEach(id -> ops.send(new Request.Watch(id, new Selection(true, "p" + id % 100, true), 0, 0)));
+        assertThat(IntStream.range(0, 200).mapToObj(id -> ops.next())).hasOnlyElementsOfType(Response.Changes.class);
+        for (int holders = 1; holders <= 3; holders++) {
+            ops.apply(Commands.acquire("members/" + holders));
+            assertThat(get("of=locks&prefix=members/").getAsJsonArray("snapshot"))
+                    .hasSize(holders);
+            assertThat(get("of=locks&prefix=members/").getAsJsonArray("snapshot"))
+                    .hasSize(holders);
+        }
+    }
+
+    /** A poll that kept its place would answer only after the timeout of the socket. */
+    @Test
+    void W7_aPollEndsWhenItsClientLeaves_andItsConnectionServesFurtherCallsOtherwise() throws IOException {
+        String position = get("of=records&name=a").get("position").getAsString();
+        String call = "GET /api/v1/changes?of=records&name=a&after=" + position + "&wait=%s HTTP/1.0\r\n"
+                + "Authorization: Bearer " + AccessServer.password("ops") + "\r\nPrefer: return=minimal\r\n\r\n";
+        try (Socket socket =
+                new Socket(server.http().getAddress(), server.http().getPort())) {
+            socket.setSoTimeout(25_000);
+            RawHttp client = new RawHttp(socket).send(call.formatted(30));
+            client.halfClose();
+            assertThat(client.reply().status()).isEqualTo(200);
+        }
+        RestClient kept = RouteRow.client(server, "ops");
+        for (int i = 0; i < 3; i++) {
+            assertThat(kept.send("GET", "/api/v1/changes?of=records&name=a&wait=0.01&after=" + position, "")
+                            .body())
+                    .contains("\"changes\":[]");
+        }
+        ops.apply(Commands.put("a", "text"));
+        try (Socket socket =
+                new Socket(server.http().getAddress(), server.http().getPort())) {
+            new RawHttp(socket).send(call.formatted(0));
+            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+                    .contains("\"value_base64\":\"dGV4dA==\"")
+                    .doesNotContain("\"value\"");
+        }
+    }
+}
