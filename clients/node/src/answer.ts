@@ -20,7 +20,7 @@ export function textOf(value: unknown): string {
 
 /** Returns a token or a version. */
 export function serialOf(value: unknown): bigint | undefined {
-  return typeof value === 'string' && /^\d+$/.test(value) ? BigInt(value) : undefined;
+  return typeof value === 'string' && /^\d{1,19}$/.test(value) ? BigInt(value) : undefined;
 }
 
 /** The answer of a server, or of a proxy in front of it. */
@@ -37,7 +37,7 @@ export class Answer {
     /** The time just before this copy of the call was sent. Validity counts from it. */
     readonly sent: Instant,
     /** Texts that no message may show. */
-    private readonly secrets: readonly (string | undefined)[],
+    private readonly secrets: { readonly id?: string; readonly basic?: string },
   ) {}
 
   /** The JSON object in the body. It is empty for any other body. */
@@ -58,9 +58,9 @@ export class Answer {
     const text =
       (this.code ? textOf(this.fields.message) || this.code : textOf(this.fields.error)) ||
       `HTTP status ${this.status}`;
-    return this.secrets
+    return [this.secrets.id, this.secrets.basic]
       .reduce<string>((rest, secret) => (secret ? rest.replaceAll(secret, '…') : rest), text)
-      .replace(/\.$/, '');
+      .replace(/(\. Nothing was changed)?\.?$/, '');
   }
 
   /** Returns a list in the fields of a successful answer. */
@@ -83,7 +83,9 @@ export class Answer {
     const { name } = this.server;
     if (this.status === 401) {
       const inJob = process.env.CLAVIGER_LOCK ? '. Within a job, claviger run removes CLAVIGER_PASSWORD' : '';
-      return `${name} needs the right password. Pass passwordFile, or set CLAVIGER_PASSWORD_FILE${inJob}`;
+      return this.secrets.basic
+        ? `${name} refuses the password. Check password, passwordFile or their variables`
+        : `${name} needs a password. Pass passwordFile, or set CLAVIGER_PASSWORD_FILE${inJob}`;
     }
     if (this.code || (this.status === 403 && this.fields.error)) return this.reason;
     if (this.status >= 300 && this.status < 400)

@@ -86,6 +86,8 @@ export interface JobOptions extends LeaseOptions {
 export interface ScheduleOptions extends JobOptions {
   /** False for a job that need not run each time. Metrics and `claviger once check` leave it out. */
   watched?: boolean;
+  /** How late a run may start before the job is overdue, up to 366 days. Default: 5 minutes at most, and 0 for a period. */
+  toleranceMs?: number;
 }
 
 export interface PeriodOptions extends ScheduleOptions {
@@ -108,7 +110,7 @@ export interface Outcome {
   /** Whether the task has run in this call. */
   readonly ran: boolean;
   readonly key: string;
-  /** The string or bytes of up to 64 KiB that the successful task has returned, here or elsewhere. */
+  /** What the successful task has returned, here or elsewhere: a string, bytes, or plain data as JSON. Up to 64 KiB. */
   readonly result: Uint8Array | undefined;
   /** The result, decoded as UTF-8. */
   readonly text: string | undefined;
@@ -121,12 +123,15 @@ export interface Job {
   /**
    * Waits for the job's lock, and makes one attempt unless the job has succeeded. If it resolves, the job has succeeded.
    * Otherwise it rejects with the task's error, `AttemptsExhaustedError`, or an error of locks and records.
+   *
+   * A job of `onceAt` or `oncePer` outlasts an outage for an hour or until its next time, unless a timeout is set.
    */
   run(task: (attempt: Attempt) => unknown): Promise<Outcome>;
   /** Deletes the record of the run, and returns whether there was one. Rejects while an attempt is running. */
   forget(): Promise<boolean>;
 }
 
+/** In JSON, `version` is a string, and `value` becomes `valueBase64`. */
 export interface StoredRecord {
   readonly key: string;
   readonly value: Uint8Array;
@@ -134,11 +139,13 @@ export interface StoredRecord {
   readonly text: string;
   /** Greater than the version of every earlier write of the key. */
   readonly version: bigint;
+  /** Only in a watch: the time until the record expires, when it was sent. It is undefined for one that stays. */
+  readonly timeLeftMs?: number;
 }
 
 export interface DeleteOptions extends Abortable {
   /** Rejects with `ConflictError` unless the record has this version. An explicit `undefined` is refused. */
-  ifVersion?: bigint;
+  ifVersion?: bigint | string;
   /** Rejects with `LockLostError` unless this lease is held. Another process passes its name and its token. */
   guard?: { readonly name: string; readonly token: bigint | string };
 }
@@ -162,19 +169,36 @@ export type RecordChange =
   | { readonly type: 'put'; readonly record: StoredRecord }
   | { readonly type: 'removed'; readonly key: string; readonly expired: boolean };
 
+/** In JSON, `token` is a string. */
 export interface Holder {
   /** The name of the lock. */
   readonly name: string;
   readonly token: bigint;
   readonly permits: number;
   readonly label: string;
+  readonly actor?: string;
 }
 
 /** Like `RecordChange`, for the holders of locks. A watch is information: only `lease.signal` protects a holder. */
 export type LockChange =
   | { readonly type: 'snapshot'; readonly holders: Holder[] }
   | { readonly type: 'granted'; readonly holder: Holder }
-  | { readonly type: 'ended'; readonly holder: Holder; readonly cause: string; readonly heldMs: number };
+  | {
+      readonly type: 'ended';
+      readonly holder: Holder;
+      readonly cause: string;
+      readonly heldMs: number;
+      /** Whether the lock has no holder now. */
+      readonly free: boolean;
+    };
+
+/** The changes of records or locks. A failure that ends the watch is thrown in its loop. */
+export interface Watch<C> extends AsyncIterableIterator<C> {
+  /** False before the first snapshot, after a failed call until it has caught up, if its loop stalls for 10 s, and after its end. */
+  readonly isCurrent: boolean;
+  /** Whether the roles of the identity cover only a part of the prefix, so that names may be hidden. */
+  readonly isPartial: boolean;
+}
 
 /** The key-value store. A write takes effect once, however often it is sent. An aborted one perhaps took effect. */
 export interface Records {
@@ -186,9 +210,9 @@ export interface Records {
   /** Reads each record by itself, in the order of the keys. Claviger's own appear only under a prefix in `.claviger/`. */
   list(prefix?: string, options?: ListOptions): Promise<StoredRecord[]>;
   /** Yields the records of `list`, and then their changes, until the client closes. It continues over any outage. */
-  watch(prefix?: string, options?: Abortable): AsyncIterableIterator<RecordChange>;
+  watch(prefix?: string, options?: Abortable): Watch<RecordChange>;
   /** Like `watch`, for one key. */
-  watchKey(key: string, options?: Abortable): AsyncIterableIterator<RecordChange>;
+  watchKey(key: string, options?: Abortable): Watch<RecordChange>;
 }
 
 /** A client of one server or cluster. Locks are not reentrant: each call is a request of its own. */
@@ -201,9 +225,9 @@ export interface Client extends AsyncDisposable {
   /** Like `acquire`, but `timeoutMs` defaults to 0, and a taken lock gives `undefined`. */
   tryAcquire(name: string, options?: LockOptions): Promise<Lease | undefined>;
   /** Yields the holders of a lock, and then their changes, until the client closes. It continues over any outage. */
-  watch(name: string, options?: Abortable): AsyncIterableIterator<LockChange>;
+  watch(name: string, options?: Abortable): Watch<LockChange>;
   /** Like `watch`, for all locks whose names begin with a prefix. */
-  watchPrefix(prefix: string, options?: Abortable): AsyncIterableIterator<LockChange>;
+  watchPrefix(prefix: string, options?: Abortable): Watch<LockChange>;
   /** Describes a pool of up to 256 items. While it is in use, all callers must name the same items. */
   pool(name: string, items: readonly string[]): Pool;
   /** Describes a job that succeeds once for a key, such as a version. */
@@ -218,8 +242,9 @@ export interface Client extends AsyncDisposable {
    */
   onceAt(name: string, scheduled: Date, next: Date, options?: ScheduleOptions): Job;
   /**
-   * Withdraws waiters, ends watches, and aborts the signals of holders. Running jobs may finish. Then it waits for the
-   * releases, by default for 5 s at most. A lease from `acquire` that is not released by then ends with its ttl.
+   * Ends watches and the stand-bys of jobs, and waits for running work, which can still take locks. Then it withdraws all
+   * waiters. After `timeoutMs`, it tells holders to stop, unless a job runs, and warns of what is left. The default is 5 s,
+   * or 3 s if only leases from `acquire` are held. Such a lease is then no longer renewed.
    */
   close(options?: { timeoutMs?: number }): Promise<void>;
 }

@@ -1,24 +1,18 @@
 import type { Client, Lease, LockOptions } from './api';
 import * as check from './check';
-import { Context } from './context';
-import { Grant } from './grant';
+import type { Context } from './context';
 import { createJobs } from './jobs';
-import { Handle, handOut, hold, unlessBusy } from './lease';
+import { Handle, handOut, hold, take, unlessBusy } from './lease';
 import { createPool } from './pool';
 import { createRecords } from './records';
-import type { Settings } from './settings';
 import { LOCK_OPTIONS, termsOf } from './terms';
 import { watch } from './watch';
 import { WatchedLocks } from './watched';
 
-const CLOSE_TIMEOUT_MS = 5000;
-
 /** The state stays in this closure, so a logged client shows no password and no id of a request. */
-export function createClient(settings: Settings): Client {
-  const context = new Context(settings);
-
+export function createClient(context: Context): Client {
   async function acquire(name: string, options: LockOptions = {}, timeoutMs?: number): Promise<Lease> {
-    const grant = await Grant.acquire(context, termsOf(name, options, LOCK_OPTIONS, timeoutMs));
+    const grant = await take(context, termsOf(name, options, LOCK_OPTIONS, timeoutMs));
     return handOut(context, grant, new Handle(grant));
   }
 
@@ -27,7 +21,7 @@ export function createClient(settings: Settings): Client {
     records: createRecords(context),
     async withLock(name, work, options = {}) {
       check.work(work);
-      const grant = await Grant.acquire(context, termsOf(name, options, LOCK_OPTIONS));
+      const grant = await take(context, termsOf(name, options, LOCK_OPTIONS));
       return hold(context, grant, new Handle(grant), work);
     },
     acquire: (name, options) => acquire(name, options),
@@ -40,8 +34,9 @@ export function createClient(settings: Settings): Client {
     },
     async close(options = {}) {
       check.options(options, ['timeoutMs']);
-      return context.close(check.millis('timeoutMs', options.timeoutMs ?? CLOSE_TIMEOUT_MS));
+      const { timeoutMs } = options;
+      return context.close(timeoutMs === undefined ? undefined : check.millis('timeoutMs', timeoutMs));
     },
-    [Symbol.asyncDispose]: () => context.close(CLOSE_TIMEOUT_MS),
+    [Symbol.asyncDispose]: () => context.close(),
   };
 }

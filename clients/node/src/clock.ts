@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import timers from 'node:timers';
 
-export const { setTimeout, clearTimeout } = timers;
+export const { setTimeout, clearTimeout, setImmediate, clearImmediate } = timers;
 export const steady = performance.now.bind(performance);
 export const wall = Date.now.bind(Date);
 

@@ -1,9 +1,13 @@
 import http from 'node:http';
 import https from 'node:https';
+import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Answer } from './answer';
-import { clearTimeout, now, setTimeout } from './clock';
-import type { Settings } from './settings';
+import { type Instant, now } from './clock';
+import { Hosts } from './hosts';
+import type { Credentials } from './settings';
+import { TURNS_TO_CONNECT, TURNS_TO_READ, Timeout } from './timers';
+import { IDLE_MS } from './times';
 import type { Server } from './url';
 import { type Cancellation, until } from './waiting';
 
@@ -15,12 +19,14 @@ export interface Message {
   readonly path: string;
   readonly body?: string | Buffer;
   readonly headers?: http.OutgoingHttpHeaders;
-  /** The time for which the server may keep the call waiting. */
+  /** Makes it a waiting call, which the server may keep for this long. */
   readonly waitMs?: number;
   /** A part of the path that no error may show. */
   readonly secret?: string;
   /** Whether the process may exit during the call. */
   readonly background?: boolean;
+  /** The time after which no copy may leave the process any more. */
+  readonly notAfter?: number;
 }
 
 export interface NoAnswer {
@@ -30,80 +36,94 @@ export interface NoAnswer {
   readonly timedOut?: boolean;
   /** Whether a repetition would fail in the same way. */
   readonly lasting?: boolean;
+  /** Whether the server is there, but had no room for this call or its answer. */
+  readonly busy?: boolean;
 }
 
 /** Sends single calls. Its own agents use no proxy and follow no redirect, so no secret can reach another host. */
 export class Connections {
   readonly #module: typeof http | typeof https;
-  readonly #headers: http.OutgoingHttpHeaders = {};
-  readonly #credentials?: string;
+  readonly #hosts = new Hosts();
   readonly #agent: http.Agent;
-  /** Calls that wait leave the other connections to renewals, in case the process cannot open more. */
+  /** Waiting calls leave the other connections to renewals, for which a new one may be too slow or impossible. */
   readonly #waitingAgent: http.Agent;
+  readonly #idleSince = new WeakMap<Duplex, Instant>();
 
-  constructor({ tls, password }: Settings) {
+  constructor(usesTls: boolean) {
     const options = {
       keepAlive: true,
       maxFreeSockets: MAX_IDLE,
-      ...(tls && { secureContext: tls, rejectUnauthorized: true }),
+      lookup: this.#hosts.lookup,
+      ...(usesTls && { rejectUnauthorized: true }),
     };
-    this.#module = tls ? https : http;
+    this.#module = usesTls ? https : http;
     this.#agent = new this.#module.Agent(options);
     this.#waitingAgent = new this.#module.Agent(options);
-    if (password !== undefined) {
-      this.#credentials = Buffer.from(`:${password}`).toString('base64');
-      this.#headers.authorization = `Basic ${this.#credentials}`;
-    }
   }
 
-  exchange(server: Server, message: Message, timeoutMs: number, cancel?: Cancellation): Promise<Answer | NoAnswer> {
+  /** @param timeoutMs the longest silence, beyond the message's own wait. */
+  exchange(
+    server: Server,
+    { basic, tls }: Credentials,
+    message: Message,
+    timeoutMs: number,
+    cancel?: Cancellation,
+  ): Promise<Answer | NoAnswer> {
     return until(cancel, done => {
-      const { method, waitMs = 0, secret } = message;
+      const { method, headers, waitMs, secret } = message;
+      const agent = waitMs === undefined ? this.#agent : this.#waitingAgent;
       const sent = now();
+      this.#closeOld(agent, sent);
       const request = this.#module.request({
         host: server.host,
         port: server.port,
         path: server.path + message.path,
         method,
-        headers: { ...this.#headers, ...message.headers },
-        agent: waitMs ? this.#waitingAgent : this.#agent,
+        headers: basic ? { authorization: `Basic ${basic}`, ...headers } : headers,
+        agent,
+        ...(tls && { secureContext: tls }),
       });
       let hasEnded = false;
       const abandon = (): void => {
         hasEnded = true;
-        clearTimeout(timer);
+        timeout.clear();
         request.destroy();
       };
       const fail = (failure: NoAnswer): void => {
         if (hasEnded) return;
         abandon();
         // The other connections of that time are probably broken too.
-        if (request.reusedSocket) this.closeIdle();
+        if (!failure.busy && (request.reusedSocket || failure.timedOut)) this.closeIdle();
         done(failure);
       };
-      const timer = setTimeout(
-        () => fail({ reason: 'no answer in time', sent: true, timedOut: true }),
-        timeoutMs + waitMs,
+      const timeout = new Timeout(
+        timeoutMs + (waitMs ?? 0),
+        request.reusedSocket ? TURNS_TO_READ : TURNS_TO_CONNECT,
+        () => fail(this.#hosts.isUnresolved(server.host) ? UNRESOLVED : SILENT),
+        message.notAfter,
       ).unref();
-      const broken = (error: Error): void => fail(describe(error, request));
+      let broken = (error: Error): void => fail(describe(error, request));
       if (message.background) request.on('socket', socket => socket.unref());
-      request.on('error', broken).on('response', response => {
+      request.on('error', error => broken(error));
+      request.on('response', response => {
+        const { statusCode = 0, socket } = response;
         const chunks: Buffer[] = [];
         let length = 0;
+        if (statusCode === 200) broken = () => fail(BROKEN_OFF);
         response.on('error', broken).on('data', (chunk: Buffer) => {
           chunks.push(chunk);
-          if ((length += chunk.length) > MAX_BODY_BYTES)
-            fail({ reason: 'its answer is too large', sent: true, lasting: true });
+          if ((length += chunk.length) > MAX_BODY_BYTES) fail(TOO_LARGE);
+          else if (!response.complete && !hasEnded) timeout.restart();
         });
         response.on('end', () => {
           hasEnded = true;
-          clearTimeout(timer);
-          const { statusCode = 0, headers } = response;
+          timeout.clear();
+          this.#idleSince.set(socket, waitMs ? now() : sent);
           done(
-            new Answer(server, statusCode, Buffer.concat(chunks), headers.etag ?? '', sent, [
-              secret,
-              this.#credentials,
-            ]),
+            new Answer(server, statusCode, Buffer.concat(chunks), response.headers.etag ?? '', sent, {
+              id: secret,
+              basic,
+            }),
           );
         });
       });
@@ -117,18 +137,45 @@ export class Connections {
       for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
     }
   }
+
+  /** The agent's own timeout would stand still in a frozen process, such as a function between two requests. */
+  #closeOld({ freeSockets }: http.Agent, { steady, wall }: Instant): void {
+    for (const name in freeSockets) {
+      for (const socket of freeSockets[name] ?? []) {
+        const since = this.#idleSince.get(socket);
+        if (since && Math.max(steady - since.steady, wall - since.wall) > IDLE_MS) socket.destroy();
+      }
+    }
+  }
 }
+
+const SILENT: NoAnswer = { reason: 'no answer in time', sent: true, timedOut: true };
+const BROKEN_OFF: NoAnswer = { reason: 'its answer broke off', sent: true, busy: true };
+const TOO_LARGE: NoAnswer = { reason: 'its answer is too large', sent: true, lasting: true };
+const UNRESOLVED: NoAnswer = {
+  reason:
+    "the host name was not resolved in time. If Node's thread pool is busy, raise UV_THREADPOOL_SIZE or name an IP address",
+  sent: false,
+  timedOut: true,
+};
 
 /** Describes a failure by its code alone. The error itself can refer to the call. */
 function describe(error: NodeJS.ErrnoException, request: http.ClientRequest): NoAnswer {
-  const { code, syscall } = (error as { errors?: NodeJS.ErrnoException[] }).errors?.at(-1) ?? error;
+  const { code = '', syscall } = (error as { errors?: NodeJS.ErrnoException[] }).errors?.at(-1) ?? error;
   if ((request.socket as TLSSocket | null)?.authorizationError) {
+    const advice = /ISSUER|LEAF/.test(code) ? '. Before Node 20.18 and 22.9, tlsCa must have the root CA' : '';
     return {
-      reason: `its certificate is not trusted (${code}). Check the host name and tlsCa`,
+      reason: `its certificate is not trusted (${code}). Check the host name and tlsCa${advice}`,
       sent: false,
       lasting: true,
     };
   }
+  if (/^ERR_SSL_.*ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code))
+    return {
+      reason: `it refuses the client certificate (${code}). Check tlsCert and tlsKey`,
+      sent: false,
+      lasting: true,
+    };
   if (code === 'EMFILE' || code === 'ENFILE') {
     return {
       reason: "this process has too many open files. Close some, or raise the limit with 'ulimit -n'",

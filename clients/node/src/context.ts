@@ -1,25 +1,39 @@
 import { RejectedError } from './errors';
 import type { Line } from './line';
+import { quote, warn } from './messages';
+import { type Holding, Running } from './running';
 import type { Settings } from './settings';
+import { within } from './timers';
+import { CLOSE_LEASES_MS, RELEASE_MS, STEP_MS } from './times';
 import { Transport } from './transport';
-import { Cancellation, within } from './waiting';
+import { Cancellation } from './waiting';
 
-/** The state that the parts of one client share. */
+const MAX_NAMED = 5;
+
+/**
+ * The state that the parts of one client share, and its shutdown:
+ *
+ * 1. `closing` ends watches and the stand-bys of jobs. Running work goes on, and can take locks.
+ * 2. `closed` ends all other requests. It follows when no work runs, or when the time is up and no job runs.
+ * 3. In the latter case, holders are told to stop. A job never is, because that would use up an attempt.
+ */
 export class Context {
-  readonly transport: Transport;
-  readonly label: string;
   readonly lines = new Map<string, Line>();
-  /** Is cancelled when `close` begins. */
+  readonly running = new Running(() => this.#advance());
   readonly closing = new Cancellation();
-  /** Is cancelled when `close` has stopped waiting. */
   readonly closed = new Cancellation();
+  #transport?: Transport;
   #requests = 0;
-  #becameIdle?: () => void;
+  #shutdown?: { readonly reason: Error; readonly becameIdle: () => void };
+  /** Is set when the time of `close` is up. */
+  #waitedMs?: number;
   #close?: Promise<void>;
 
-  constructor(settings: Settings) {
-    this.transport = new Transport(settings);
-    this.label = settings.label;
+  constructor(private readonly readSettings: () => Settings) {}
+
+  /** Throws while a setting is missing or wrong. */
+  get transport(): Transport {
+    return (this.#transport ??= new Transport(this.readSettings()));
   }
 
   requestBegan(): void {
@@ -27,26 +41,58 @@ export class Context {
   }
 
   requestEnded(): void {
-    if (--this.#requests === 0) this.#becameIdle?.();
+    this.#requests--;
+    this.#advance();
   }
 
   /** Work that still holds a lock may use records until it ends. */
   checkUsable(): void {
-    if (this.#requests === 0) this.closing.check();
+    if (this.running.isEmpty) this.closed.check();
   }
 
-  close(timeoutMs: number): Promise<void> {
+  close(timeoutMs?: number): Promise<void> {
     return (this.#close ??= this.#drain(timeoutMs));
   }
 
-  async #drain(timeoutMs: number): Promise<void> {
+  async #drain(given?: number): Promise<void> {
+    const hasOnlyLeases = !this.running.isEmpty && this.running.all().every(({ kind }) => kind === 'lease');
+    const timeoutMs = given ?? (hasOnlyLeases ? CLOSE_LEASES_MS : RELEASE_MS);
     const reason = new RejectedError('the client is closed. Nothing was changed');
-    const idle = new Promise<void>(resolve => (this.#requests ? (this.#becameIdle = resolve) : resolve()));
+    const idle = new Promise<void>(becameIdle => (this.#shutdown = { reason, becameIdle }));
     this.closing.cancel(reason);
-    await within(
-      timeoutMs,
-      idle.then(() => this.transport.connections.closeIdle()),
-    );
-    this.closed.cancel(reason);
+    this.#advance();
+    await within(timeoutMs, idle);
+    if (this.running.isEmpty) return;
+    this.#waitedMs = timeoutMs;
+    this.#advance();
+    if (!this.running.hasJob) await within(Math.min(timeoutMs, STEP_MS), idle);
+    if (!this.running.isEmpty) warn(`close() has waited for ${timeoutMs} ms, but ${describe(this.running.all())}`);
   }
+
+  #advance(): void {
+    if (!this.#shutdown) return;
+    const [{ reason, becameIdle }, waitedMs] = [this.#shutdown, this.#waitedMs];
+    if (!this.closed.isCancelled && (this.running.isEmpty || (waitedMs !== undefined && !this.running.hasJob))) {
+      this.closed.cancel(reason);
+      for (const { grant, kind } of this.running.all()) {
+        // Nothing says when the application releases a lease, if ever.
+        if (kind === 'lease') grant.abandon('the client was closed');
+        grant.interrupt(`the client was closed, and has waited for ${waitedMs} ms`);
+      }
+    }
+    if (this.#requests > 0) return;
+    this.#transport?.connections.closeIdle();
+    becameIdle();
+  }
+}
+
+function describe(holdings: Holding[]): string {
+  const texts = {
+    job: (name: string) => `the job ${name} still runs`,
+    work: (name: string) => `the work under the lock ${name} still runs`,
+    lease: (name: string) => `the lease of ${name} is not released`,
+  };
+  const named = holdings.slice(0, MAX_NAMED).map(({ grant, kind }) => texts[kind](quote(grant.name)));
+  if (holdings.length > MAX_NAMED) named.push(`${holdings.length - MAX_NAMED} more locks are held`);
+  return `${named.join(', and ')}. If the process exits now, each lock stays taken for its ttl. Release it first, or raise timeoutMs`;
 }

@@ -33,3 +33,18 @@ export class RejectedError extends ClavigerError {}
 
 /** The password is missing or wrong, or the client has no permission for the name. */
 export class AccessDeniedError extends RejectedError {}
+
+// A bundler renames classes, but not the keys of an object.
+for (const [name, kind] of Object.entries({
+  ClavigerError,
+  LockBusyError,
+  LockLostError,
+  UnavailableError,
+  ConflictError,
+  AttemptsExhaustedError,
+  RejectedError,
+  AccessDeniedError,
+})) {
+  for (const target of [kind, kind.prototype])
+    Object.defineProperty(target, 'name', { value: name, writable: true, configurable: true });
+}

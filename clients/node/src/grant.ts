@@ -1,44 +1,47 @@
-import { type Answer, serialOf } from './answer';
-import { type Instant, clearTimeout, elapsed, now, setTimeout, steady } from './clock';
+import { Answer, serialOf } from './answer';
+import { type Instant, elapsed, now, steady } from './clock';
 import type { Context } from './context';
 import { LockLostError, UnavailableError } from './errors';
 import { quote, warn } from './messages';
 import { Request } from './request';
 import type { Terms } from './terms';
-import { ANSWER_TIMEOUT_MS, type Call } from './transport';
-import { Cancellation } from './waiting';
+import { Alarm, TURNS_TO_READ, afterTurns } from './timers';
+import { MARGIN_MS, TICK_MS, renewalAnswerMs, renewalIntervalMs } from './times';
+import { Cancellation, ignore } from './waiting';
 
-const MAX_RENEWAL_INTERVAL_MS = 20_000;
-/** A lock that is released within this time needs no second connection. */
-const FIRST_CHECK_MS = 50;
-/** Timers stand still while a machine is suspended, so the wall clock is read at least this often. */
-const CHECK_INTERVAL_MS = 500;
-/** A timer can be this late, and still tell the holder before the server ends the lease. */
-const MARGIN_MS = 100;
+/** The waiting calls that holders leave to waiters. */
+const WAITS_OF_WAITERS = 24;
 const ENDED = new Error('the grant has ended');
 
 /** Keeps a grant: renews it, watches for its revocation, and announces its loss. It never acquires anew (H4). */
 export class Grant {
   readonly name: string;
   readonly token: bigint;
+  readonly terms: Terms;
   /** Is cancelled with a LockLostError when the work must stop. After a time limit, the grant is still held (O10). */
   readonly stopped = new Cancellation();
   /** Is cancelled when the renewals end. */
   readonly #ended = new Cancellation();
   readonly #request: Request;
   readonly #granted = now();
-  readonly #calls = new Set<Call['lane']>();
+  readonly #alarm = new Alarm(() => this.#tick());
   #confirmed: Instant;
   #validMs: number;
-  #timer: NodeJS.Timeout;
+  #isRenewing = false;
+  #isPolling = false;
+  #isAbandoned = false;
+  /** The longest recent block of the event loop, and its end. */
+  #block?: { ms: number; at: number };
   #refusal = '';
+  #interruption?: string;
+  #hasSignal = false;
   #loss?: LockLostError;
   #permit?: Grant;
   #release?: Promise<void>;
 
   static acquire(context: Context, terms: Terms): Promise<Grant> {
     const request = new Request(context, terms);
-    return request.acquire(answer => new Grant(request, answer));
+    return request.acquire(answer => new Grant(request, answer).#ready());
   }
 
   private constructor(request: Request, answer: Answer) {
@@ -46,17 +49,22 @@ export class Grant {
     const validMs = validMsOf(answer, request.terms);
     if (token === undefined || validMs === undefined || answer.fields.state !== 'held')
       throw answer.refusal(request.failed);
-    const leftMs = validMs - elapsed(answer.sent);
-    if (leftMs <= 0)
+    if (validMs <= elapsed(answer.sent))
       throw new UnavailableError(
         `${request.failed}: the grant arrived after its ttl, and is given back. Use a longer ttlMs`,
       );
     this.name = request.terms.name;
     this.token = token;
+    this.terms = request.terms;
     this.#request = request;
     this.#confirmed = answer.sent;
     this.#validMs = validMs;
-    this.#timer = setTimeout(() => this.#tick(), Math.min(FIRST_CHECK_MS, leftMs));
+  }
+
+  /** A grant that arrives late sends its renewal before the work can block the event loop. */
+  #ready(): Grant | Promise<Grant> {
+    this.#tick();
+    return this.#isRenewing ? afterTurns(1).then(() => this) : this;
   }
 
   /** Why the work must stop, according to the clock. */
@@ -69,21 +77,13 @@ export class Grant {
   heldMs(): number {
     if (this.#ended.isCancelled) return 0;
     const leftMs = this.#validMs - elapsed(this.#confirmed);
-    if (leftMs > 0) return leftMs;
-    if (steady() - this.#confirmed.steady < this.#validMs - MARGIN_MS) {
-      this.lose('the wall clock has jumped past its ttl. The machine was suspended, or its clock was set');
-    } else {
-      const trouble = this.#request.context.transport.trouble || this.#refusal;
-      this.lose(
-        `no renewal was confirmed in time: ${trouble || 'the event loop was blocked, or the server did not answer'}`,
-      );
-    }
-    return 0;
+    if (leftMs <= 0) this.lose(this.#causeOfExpiry());
+    return Math.max(0, leftMs);
   }
 
   /** Returns how long the holder may work. */
   remainingMs(): number {
-    const { atMostMs } = this.#request.terms;
+    const { atMostMs } = this.terms;
     const heldMs = this.heldMs();
     const allowedMs = atMostMs ? atMostMs - elapsed(this.#granted) : Infinity;
     if (heldMs > 0 && allowedMs <= 0)
@@ -95,9 +95,34 @@ export class Grant {
     if (this.remainingMs() === 0) throw this.#loss ?? new LockLostError(`the lock ${quote(this.name)} was released`);
   }
 
+  /** If only a renewal whose answer is unread can have kept the grant, returns the wait for the loop to read it. */
+  catchUp(): Promise<void> | undefined {
+    const isInDoubt = this.#isRenewing && !this.#ended.isCancelled && elapsed(this.#confirmed) >= this.#validMs;
+    return isInDoubt ? afterTurns(TURNS_TO_READ) : undefined;
+  }
+
   /** Tells the holder to stop, and keeps the lock. */
   stop(cause: string): void {
     this.stopped.cancel((this.#loss ??= new LockLostError(`lost the lock ${quote(this.name)}: ${cause}`)));
+  }
+
+  /** Tells the holder to stop, if and when it looks. Work that never looks cannot end early, so its result counts. */
+  interrupt(cause: string): void {
+    this.#interruption = cause;
+    if (this.#hasSignal) this.look();
+  }
+
+  /** Notes that the holder reads the state of its lease: now, or from now on through a signal. */
+  look(throughSignal = false): void {
+    this.#hasSignal ||= throughSignal;
+    if (this.#interruption === undefined || this.#ended.isCancelled) return;
+    const message = `the work under the lock ${quote(this.name)} was told to stop: ${this.#interruption}`;
+    this.stopped.cancel((this.#loss ??= new LockLostError(message)));
+  }
+
+  /** Lets the grant end with its ttl, unless it is released before. */
+  abandon(cause: string): void {
+    [this.#isAbandoned, this.#refusal] = [true, cause];
   }
 
   lose(cause: string): void {
@@ -117,16 +142,18 @@ export class Grant {
 
   /** Lets the process exit while the grant is held. */
   unref(): void {
-    this.#timer.unref();
+    this.#alarm.unref();
   }
 
   /** Never rejects. Afterwards, `loss` says whether the lock was held until now. */
   release(unused = false): Promise<void> {
-    this.remainingMs();
     return (this.#release ??= this.#giveBack(unused));
   }
 
   async #giveBack(unused: boolean): Promise<void> {
+    const catchingUp = this.catchUp();
+    if (catchingUp) await catchingUp;
+    this.remainingMs();
     const wasHeld = !this.#ended.isCancelled;
     this.#endRenewals();
     const answer = await this.#request.release(unused);
@@ -140,49 +167,96 @@ export class Grant {
   }
 
   #endRenewals(): void {
-    clearTimeout(this.#timer);
+    this.#alarm.clear();
     this.#ended.cancel(ENDED);
   }
 
-  #tick(): void {
-    const leftMs = this.remainingMs() || this.heldMs();
-    if (leftMs === 0) return;
-    const { terms, context } = this.#request;
-    const intervalMs = Math.min(Math.round(terms.ttlMs / 3), MAX_RENEWAL_INTERVAL_MS);
-    const untilRenewalMs = intervalMs - elapsed(this.#confirmed);
-    const keepsAlive = this.#timer.hasRef();
-    const pauseMs = Math.min(leftMs, untilRenewalMs > 0 ? untilRenewalMs : intervalMs / 4, CHECK_INTERVAL_MS);
-    this.#timer = setTimeout(() => this.#tick(), Math.ceil(pauseMs));
-    if (!keepsAlive) this.unref();
-    if (untilRenewalMs <= 0) void this.#ask('renewals', 'POST', '/renew', 0);
-    // Without room in the lane, the next renewal shows a revocation. The server keeps the lock until then.
-    if (context.transport.lanes.revocations.hasRoom)
-      void this.#ask('revocations', 'GET', `?wait=${intervalMs / 1000}`, intervalMs);
+  /** Notes how late the alarm is, and returns the longest block of the event loop since the confirmed call was sent. */
+  #measureBlock(): number {
+    const { lateMs } = this.#alarm;
+    const earlierMs = this.#block && this.#block.at > this.#confirmed.steady ? this.#block.ms : 0;
+    if (lateMs <= Math.max(earlierMs, MARGIN_MS)) return earlierMs;
+    this.#block = { ms: lateMs, at: steady() };
+    return lateMs;
   }
 
-  async #ask(lane: Call['lane'], method: string, suffix: string, waitMs: number): Promise<void> {
-    if (this.#calls.has(lane)) return;
-    const { context, terms, path, id } = this.#request;
-    const answerTimeoutMs = Math.min(ANSWER_TIMEOUT_MS, terms.ttlMs / 6);
-    const call = { method, path: path + suffix, secret: id, lane, waitMs, answerTimeoutMs, failed: 'cannot renew' };
-    this.#calls.add(lane);
-    // The next tick repeats a call that has failed.
-    const answer = await context.transport
-      .send({ ...call, background: true, cancel: this.#ended })
-      .catch(() => undefined);
-    this.#calls.delete(lane);
-    if (!answer || this.heldMs() === 0) return;
-    const token = serialOf(answer.fields.token);
-    const validMs = validMsOf(answer, terms);
-    if (answer.status === 410) {
-      this.lose(causeOfLoss(answer));
-    } else if (answer.status === 200 && token !== undefined && token !== this.token) {
-      this.lose('the server has ended it, and has granted it anew');
-    } else if (lane === 'renewals' && validMs !== undefined && token === this.token) {
-      [this.#confirmed, this.#validMs, this.#refusal] = [answer.sent, validMs, ''];
-    } else if (lane === 'renewals') {
-      this.#refusal = `the server has refused it (${answer.reason})`;
+  #causeOfExpiry(): string {
+    if (steady() - this.#confirmed.steady < this.#validMs - MARGIN_MS)
+      return 'the wall clock has jumped past its ttl. The machine was suspended, or its clock was set';
+    const blockMs = Math.round(this.#measureBlock());
+    const causes = [
+      blockMs > this.terms.ttlMs / 10 &&
+        `the event loop was blocked, or the process was paused, for at least ${blockMs} ms`,
+      this.#request.transport.health.trouble || this.#refusal,
+    ];
+    return `no renewal was confirmed in time: ${causes.filter(Boolean).join(', and ') || 'the server did not answer'}`;
+  }
+
+  #tick(): void {
+    const blockMs = this.#measureBlock();
+    const catchingUp = this.#alarm.lateMs > MARGIN_MS && this.catchUp();
+    if (catchingUp) {
+      this.#alarm.clear();
+      return void catchingUp.then(() => this.#tick());
     }
+    const leftMs = this.remainingMs() || this.heldMs();
+    if (leftMs === 0) return;
+    const intervalMs = renewalIntervalMs(this.terms.ttlMs);
+    // Another block may follow, and the answer is read only after it.
+    const untilRenewalMs = intervalMs - elapsed(this.#confirmed) - blockMs;
+    this.#alarm.set(Math.min(leftMs, untilRenewalMs > 0 ? untilRenewalMs : intervalMs / 4, TICK_MS));
+    if (this.#isAbandoned) return;
+    if (untilRenewalMs <= 0 && !this.#isRenewing) void this.#renew();
+    // Without a waiting call, the next renewal shows a revocation. The server keeps the lock until then.
+    const mayPoll = !this.#isPolling && this.#request.transport.waits.free > WAITS_OF_WAITERS;
+    if (mayPoll && steady() - this.#granted.steady > TICK_MS - MARGIN_MS) void this.#poll(intervalMs);
+  }
+
+  async #renew(): Promise<void> {
+    const { transport, path, id } = this.#request;
+    this.#isRenewing = true;
+    // The next tick repeats a call that has failed.
+    const answer = await transport
+      .send({
+        method: 'POST',
+        path: `${path}/renew`,
+        secret: id,
+        lane: 'renewals',
+        answerTimeoutMs: renewalAnswerMs(this.terms.ttlMs),
+        failed: 'cannot renew',
+        background: true,
+        cancel: this.#ended,
+      })
+      .catch(ignore);
+    this.#isRenewing = false;
+    if (!answer || this.#showsLoss(answer)) return;
+    const validMs = validMsOf(answer, this.terms);
+    if (validMs === undefined || serialOf(answer.fields.token) === undefined) {
+      this.#refusal = `the server has refused it (${answer.reason})`;
+    } else {
+      // The same token proves that the grant was held all the time, however late the answer is read.
+      [this.#confirmed, this.#validMs, this.#refusal] = [answer.sent, validMs, ''];
+      this.#tick();
+    }
+  }
+
+  /** Waits for a revocation. The release ends this call on the server, so its connection serves the next holder. */
+  async #poll(waitMs: number): Promise<void> {
+    const { transport, path, id } = this.#request;
+    const call = { method: 'GET', path: `${path}?wait=${waitMs / 1000}`, secret: id, waitMs, background: true };
+    this.#isPolling = true;
+    const answer = await transport.waits.run(undefined, () => transport.attempt(call)).catch(ignore);
+    this.#isPolling = false;
+    if (answer instanceof Answer) this.#showsLoss(answer);
+  }
+
+  /** Returns whether the grant has ended, by this answer or before. */
+  #showsLoss(answer: Answer): boolean {
+    const token = serialOf(answer.fields.token);
+    if (answer.status === 410) this.lose(causeOfLoss(answer));
+    else if (answer.status === 200 && token !== undefined && token !== this.token)
+      this.lose('the server has ended it, and has granted it anew');
+    return this.#ended.isCancelled;
   }
 }
 

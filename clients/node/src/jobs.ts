@@ -1,17 +1,21 @@
 // Describes jobs that succeed once, however many hosts start them.
 import type { Client, Job, ScheduleOptions } from './api';
 import * as check from './check';
+import { DAY_MS } from './clock';
 import type { Context } from './context';
 import { ConflictError, RejectedError } from './errors';
 import { quote, warnOnce } from './messages';
-import { type Occurrence, PERIODS, at, ofHour, ofPeriod } from './occurrences';
+import { type Occurrence, PERIODS, at, ofHour, ofPeriod, withTolerance } from './occurrences';
 import { decode, recordKey } from './runs';
+import { Start } from './start';
 import { Store } from './store';
 import { LEASE_OPTIONS, termsOf } from './terms';
-import { type Plan, Turn } from './turn';
+import type { Plan } from './turn';
 import { Zone } from './zones';
 
 const DEFAULT_ATTEMPTS = 3;
+const MAX_TOLERANCE_DAYS = 366;
+const SCHEDULE_OPTIONS = ['watched', 'toleranceMs'];
 /** A mistaken key would silently run a job again, or never again. It keeps its meaning, as in the other clients. */
 const MISTAKES: [RegExp, string][] = [
   [
@@ -46,14 +50,14 @@ export function createJobs(context: Context): Pick<Client, 'once' | 'oncePer' | 
           `period must be hour, day, week or month, but it is ${quote(period)}. For a schedule, use onceAt`,
         );
       const zone = options.zone === undefined ? undefined : Zone.named(options.zone);
-      return createJob(context, name, options, ['watched', 'zone'], () =>
+      return createJob(context, name, options, [...SCHEDULE_OPTIONS, 'zone'], () =>
         unit === 'hour' ? ofHour(Date.now()) : ofPeriod(unit, Date.now(), zone ?? Zone.ofProcess(name)),
       );
     },
 
     onceAt(name, scheduled, next, options = {}) {
       const occurrence = at(scheduled, next);
-      const job = createJob(context, name, options, ['watched'], () => occurrence);
+      const job = createJob(context, name, options, SCHEDULE_OPTIONS, () => occurrence);
       if (scheduled.getUTCMilliseconds() !== 0) {
         warnOnce(
           `the job ${quote(name)} has a time with milliseconds. Pass the planned time, not the current one, or each host may run it`,
@@ -74,12 +78,18 @@ function createJob(
   const terms = termsOf(name, options, [...LEASE_OPTIONS, 'attempts', ...known]);
   const maxAttempts = check.count('attempts', options.attempts ?? DEFAULT_ATTEMPTS);
   const watched = check.flag('watched', options.watched ?? true);
+  const toleranceMs =
+    options.toleranceMs === undefined
+      ? undefined
+      : check.millis('toleranceMs', options.toleranceMs, 1, MAX_TOLERANCE_DAYS * DAY_MS);
   function plan(): Plan {
     const own = current();
     return {
       maxAttempts,
       watched,
-      ...(typeof own === 'string' ? { key: own, occurrence: undefined } : { key: own.key, occurrence: own }),
+      ...(typeof own === 'string'
+        ? { key: own, occurrence: undefined }
+        : { key: own.key, occurrence: withTolerance(own, toleranceMs) }),
     };
   }
   recordKey(name, plan().key);
@@ -90,11 +100,11 @@ function createJob(
     async run(task, ...more: unknown[]) {
       check.work(task);
       if (more.length > 0) throw new TypeError('run takes only the task. Pass options to once, oncePer or onceAt');
-      return new Turn(context, terms, plan()).run(task);
+      return new Start(context, terms, plan()).run(task);
     },
     async forget() {
       context.checkUsable();
-      return forget(new Store(context.transport, 'records', terms.cancel), name, plan().key);
+      return forget(new Store(context.transport, 'requests', terms.cancel), name, plan().key);
     },
   };
 }

@@ -3,10 +3,13 @@ import type { Lease, Work } from './api';
 import * as check from './check';
 import type { Context } from './context';
 import { LockBusyError, LockLostError } from './errors';
-import type { Grant } from './grant';
-import { quote, warn } from './messages';
+import { Grant } from './grant';
+import { quote, warn, warnOnce } from './messages';
+import { type Holding, isAwaitedBy } from './running';
+import type { Terms } from './terms';
+import { within } from './timers';
+import { TICK_MS } from './times';
 
-const CLOSED = 'the client was closed';
 const ADVICE = "Use withLock or 'await using'";
 
 /** The grants that the application must release, each with a function that forgets it. */
@@ -38,11 +41,18 @@ export class Handle implements Lease {
   }
 
   get remainingMs(): number {
+    this.#grant.look();
     return this.#grant.remainingMs();
   }
 
   check(): void {
+    this.#grant.look();
     this.#grant.check();
+  }
+
+  /** Unlike `check`, this lets work that was not told to stop finish during a shutdown. */
+  static checkGuard(guard: object): void {
+    if (#grant in guard) guard.#grant.check();
   }
 
   async release(): Promise<void> {
@@ -66,6 +76,7 @@ export class Handle implements Lease {
 /** No timer runs while the event loop is blocked, so this signal reads the clock whenever it is asked. */
 function signalOf(grant: Grant): AbortSignal {
   const controller = new AbortController();
+  grant.look(true);
   grant.stopped.listen(reason => controller.abort(reason));
   for (const name of ['aborted', 'reason', 'throwIfAborted']) {
     Object.defineProperty(controller.signal, name, {
@@ -83,19 +94,40 @@ export function failureOf({ loss }: Grant, failure: unknown): unknown {
   return loss && loss !== failure ? new LockLostError(loss.message, { cause: failure }) : failure;
 }
 
+/** Waits for a grant, and warns if the request is nested in work that excludes it. */
+export function take(context: Context, terms: Terms): Promise<Grant> {
+  const taking = Grant.acquire(context, terms);
+  const holdings = terms.timeoutMs > 0 && context.running.excluding(terms);
+  return holdings ? warnIfNested(terms.name, holdings, taking) : taking;
+}
+
+async function warnIfNested(name: string, holdings: Holding[], taking: Promise<Grant>): Promise<Grant> {
+  const grant = await within(TICK_MS, taking).catch(() => undefined);
+  if (!grant && isAwaitedBy(holdings)) {
+    warnOnce(
+      `the work under the lock ${quote(name)} waits for the same lock, so it waits for itself.` +
+        ' Locks are not reentrant. Pass the lease to the inner function instead',
+    );
+  }
+  return grant ?? taking;
+}
+
 /** Holds a grant until the work has settled. */
 export async function hold<L, T>(context: Context, grant: Grant, lease: L, work: Work<L, T>): Promise<T> {
-  const remove = context.closing.listen(() => grant.stop(CLOSED));
   let result: T;
   try {
+    context.closed.check();
     grant.check();
-    result = check.finished(await work(lease));
   } catch (failure) {
-    remove();
+    await grant.release(true);
+    throw failure;
+  }
+  try {
+    result = check.finished(await context.running.run(grant, 'work', () => work(lease)));
+  } catch (failure) {
     await grant.release();
     throw failureOf(grant, failure);
   }
-  remove();
   await grant.release();
   grant.stopped.check();
   return result;
@@ -103,19 +135,23 @@ export async function hold<L, T>(context: Context, grant: Grant, lease: L, work:
 
 /** Leaves the release to the application. A program that forgets it must not hang with its lock. */
 export function handOut<L extends Lease>(context: Context, grant: Grant, lease: L): L {
-  const removers = [context.closing.listen(() => grant.stop(CLOSED)), context.closed.listen(() => grant.lose(CLOSED))];
+  if (context.closed.isCancelled) void grant.release(true);
+  context.closed.check();
+  const holding = { grant, kind: 'lease' } as const;
+  context.running.add(holding);
   if (handedOut.size === 0) process.on('beforeExit', releaseForgotten);
-  handedOut.set(grant, forgetter(grant, removers));
+  handedOut.set(grant, forgetter(context, holding));
   dropped.register(lease, grant, grant);
   grant.unref();
   return lease;
 }
 
-function forgetter(grant: Grant, removers: (() => void)[]): () => void {
+/** A closure of `handOut` would keep the lease from being collected. */
+function forgetter({ running }: Context, holding: Holding): () => void {
   return () => {
-    removers.forEach(remove => remove());
-    dropped.unregister(grant);
-    handedOut.delete(grant);
+    running.remove(holding);
+    dropped.unregister(holding.grant);
+    handedOut.delete(holding.grant);
     if (handedOut.size === 0) process.off('beforeExit', releaseForgotten);
   };
 }

@@ -2,11 +2,10 @@
 import { types } from 'node:util';
 import * as check from './check';
 import { DAY_MS, HOUR_MS, MAX_DURATION_MS } from './clock';
+import { MAX_DELAY_MS, RUN_RETENTION_MS } from './retention';
 import { Zone } from './zones';
 
 export const PERIODS = ['hour', 'day', 'week', 'month'];
-const MAX_DELAY_MS = 300_000;
-const RETENTION_MS = 35 * DAY_MS;
 
 /** One period or scheduled time. Times are milliseconds since 1970. An unknown schedule or zone is empty. */
 export interface Occurrence {
@@ -25,7 +24,7 @@ export function at(scheduled: Date, following: Date): Occurrence {
   if (gap <= 0)
     throw new RangeError(`next must be at least a second after ${iso(start, 19)}Z, but it is ${iso(next, 19)}Z`);
   // One gap says little about nights and weekends, so far more than 30 gaps are kept.
-  const retentionMs = Math.min(MAX_DURATION_MS, Math.max(DAY_MS, 45 * gap, Math.min(1440 * gap, RETENTION_MS)));
+  const retentionMs = Math.min(MAX_DURATION_MS, Math.max(DAY_MS, 45 * gap, Math.min(1440 * gap, RUN_RETENTION_MS)));
   const key = `${iso(start, start % 60_000 ? 19 : 16)}Z`;
   return { key, schedule: '', zone: '', start, next, due: next + Math.min(MAX_DELAY_MS, gap / 2), retentionMs };
 }
@@ -40,7 +39,7 @@ export function ofHour(now: number): Occurrence {
     start,
     next,
     due: next + HOUR_MS,
-    retentionMs: RETENTION_MS,
+    retentionMs: RUN_RETENTION_MS,
   };
 }
 
@@ -60,13 +59,19 @@ export function ofPeriod(period: string, now: number, zone: Zone): Occurrence {
     start: zone.startOf(first(0)),
     next: zone.startOf(first(1)),
     due: zone.startOf(first(2)),
-    retentionMs: period === 'month' ? 62 * DAY_MS : RETENTION_MS,
+    retentionMs: period === 'month' ? 62 * DAY_MS : RUN_RETENTION_MS,
   };
 }
 
+/** Makes the job overdue this long after its next scheduled time, or after the end of its next period. */
+export function withTolerance(occurrence: Occurrence, toleranceMs: number | undefined): Occurrence {
+  const { schedule, next, due } = occurrence;
+  return toleranceMs ? { ...occurrence, due: (PERIODS.includes(schedule) ? due : next) + toleranceMs } : occurrence;
+}
+
 /** Returns the time until the next scheduled time, or one gap if that has passed already (O8). */
-export function waitLimitMs({ schedule, start, next }: Occurrence, now: number): number {
-  return PERIODS.includes(schedule) ? Infinity : next - (now < next ? now : start);
+export function untilNextMs({ start, next }: Occurrence, now: number): number {
+  return next - (now < next ? now : start);
 }
 
 /** Returns whether two hosts are known to disagree about the keys of a job. */

@@ -12,6 +12,7 @@ import { quote } from './messages';
 import { patienceOf } from './request';
 import { Store, segment } from './store';
 import { POOL_OPTIONS, type Terms, termsOf } from './terms';
+import { PAUSE_MS } from './times';
 import { Cancellation, sleep } from './waiting';
 
 const MAX_ITEMS = 256;
@@ -19,7 +20,6 @@ const MAX_ITEM_LENGTH = 128;
 const PREFIX = '.claviger/pool/';
 const FORMAT = '1';
 const OTHER_ITEMS = 'other_items';
-const SEARCH_PAUSE_MS = 250;
 
 export function createPool(context: Context, name: string, given: readonly string[]): Pool {
   check.text('name', name, check.MAX_KEY_LENGTH - PREFIX.length);
@@ -60,11 +60,11 @@ class PoolRequest {
     private readonly terms: Terms,
     private readonly items: readonly string[],
   ) {
-    this.#store = new Store(context.transport, 'jobs', this.#cancel, patienceOf(terms));
+    this.#store = new Store(context.transport, 'requests', this.#cancel, patienceOf(terms));
   }
 
   async acquire(): Promise<[Grant, PoolLease]> {
-    const unfollow = this.#cancel.follow(this.terms.cancel, this.context.closing);
+    const unfollow = this.#cancel.follow(this.terms.cancel, this.context.closed);
     let permit;
     try {
       permit = await this.#permit();
@@ -123,7 +123,7 @@ class PoolRequest {
       }
       const leftMs = this.#began + this.terms.timeoutMs - steady();
       if (leftMs <= 0) throw this.#busy();
-      await sleep(Math.min(leftMs, SEARCH_PAUSE_MS), this.#cancel);
+      await sleep(Math.min(leftMs, PAUSE_MS), this.#cancel);
     }
   }
 

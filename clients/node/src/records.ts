@@ -14,7 +14,7 @@ export function createRecords(context: Context): Records {
   function storeFor(options: Abortable, ...known: string[]): Store {
     check.options(options, [...known, 'signal']);
     context.checkUsable();
-    return new Store(context.transport, 'records', Cancellation.of(options.signal));
+    return new Store(context.transport, 'requests', Cancellation.of(options.signal));
   }
 
   return {
@@ -59,7 +59,7 @@ function conditionsOf(options: PutOptions): Conditions {
   const version = ifAbsent ? 0n : 'ifVersion' in options ? check.serial('ifVersion', ifVersion) : undefined;
   if (!('guard' in options)) return { version };
   if (!guard || typeof guard !== 'object') throw check.wrongType('guard', 'a lease or { name, token }', guard);
-  if (guard instanceof Handle) guard.check();
+  Handle.checkGuard(guard);
   const name = check.text('guard.name', guard.name, check.MAX_NAME_LENGTH);
   return { version, guard: { name, token: check.serial('guard.token', guard.token) } };
 }

@@ -7,26 +7,19 @@ import { LockBusyError } from './errors';
 import { Line } from './line';
 import { quote } from './messages';
 import type { Terms } from './terms';
-import { Cancellation, ignore, within } from './waiting';
+import { TURNS_TO_CONNECT, within } from './timers';
+import { ANSWER_MS, BACKGROUND_RELEASE_MS, PAUSE_MS, RELEASE_MS, REST_MS, STEP_MS, WAITER_POLL_MS } from './times';
+import type { Copy, Transport } from './transport';
+import { Cancellation, ignore } from './waiting';
 
-/** How long a call that must not wait is repeated. That is enough for a failover (L7). */
-const TRY_MS = 4000;
-const MIN_PATIENCE_MS = 1000;
-/** The wait of a call that only takes or keeps a place in the queue. */
-const SHORT_WAIT_MS = 1;
-/** A waiter has 10 s to collect its grant (H3). That must be enough to leave a frozen server. */
-const LONG_WAIT_MS = 5000;
-const MIN_REST_MS = 100;
-const REST_PER_LINE_MS = 5;
-const RELEASE_TIMEOUT_MS = 5000;
-const WITHDRAWAL_TIMEOUT_MS = 1000;
-const MAX_END_MS = 120_000;
+/** The waiters without a waiting call ask about this often in a second, however many names they wait for. */
+const ASKS_PER_SECOND = 200;
 const JSON_BODY = { 'content-type': 'application/json' };
 const PERHAPS = 'The lock was perhaps granted. If so, it is given back or ends with its ttl';
 
 /** Returns how long a request waits for a server. */
 export function patienceOf({ timeoutMs, patienceMs }: Terms): number {
-  return Math.max(MIN_PATIENCE_MS, patienceMs ?? (timeoutMs || TRY_MS));
+  return Math.max(STEP_MS, patienceMs ?? (timeoutMs || ANSWER_MS));
 }
 
 /** A request under /api/v1/requests, with a secret id of its own: its wait and its end. */
@@ -34,6 +27,7 @@ export class Request {
   readonly id = randomUUID();
   readonly path = `requests/${this.id}`;
   readonly failed: string;
+  readonly transport: Transport;
   readonly #cancel = new Cancellation();
   readonly #began = steady();
   #heardAt = this.#began;
@@ -43,26 +37,27 @@ export class Request {
   #timer?: NodeJS.Timeout;
 
   constructor(
-    readonly context: Context,
+    private readonly context: Context,
     readonly terms: Terms,
   ) {
+    this.transport = context.transport;
     this.failed = `cannot acquire the lock ${quote(terms.name)}`;
   }
 
   /** Waits for the grant, and passes it to `accept`. After any failure, the request is withdrawn. */
-  async acquire<T>(accept: (answer: Answer) => T): Promise<T> {
-    const unfollow = this.#cancel.follow(this.terms.cancel, this.context.closing);
+  async acquire<T>(accept: (answer: Answer) => T | Promise<T>): Promise<T> {
+    const unfollow = this.#cancel.follow(this.terms.cancel, this.context.closed);
     this.context.requestBegan();
     try {
       const answer = await new Promise<Answer>((resolve, reject) => {
         this.#cancel.listen(reject);
-        (this.terms.timeoutMs ? this.#waitInLine() : this.#put(0)).then(resolve, reject);
+        (this.terms.timeoutMs ? this.#waitInLine() : this.#put()).then(resolve, reject);
       });
       this.#cancel.check();
       if (answer.status === 423 || isWaiting(answer)) throw this.#busy(answer.fields.holders);
       return accept(answer);
     } catch (failure) {
-      await within(WITHDRAWAL_TIMEOUT_MS, this.#end(this.#withdraw()));
+      await within(STEP_MS, this.#end(this.#withdraw()));
       throw failure;
     } finally {
       unfollow();
@@ -95,53 +90,77 @@ export class Request {
 
   /** Ends a request that has not reached the server in its time, once those before it show why. */
   #expireOutside(line: Line, delayMs: number): void {
-    const { transport } = this.context;
+    const { transport } = this;
     this.#timer = setTimeout(
       () => {
-        if (transport.isDown(this.#began)) this.#cancel.cancel(transport.unavailable(this.failed));
+        if (transport.health.isDown(this.#began)) this.#cancel.cancel(transport.unavailable(this.failed));
         else if (line.isBlocked) this.#cancel.cancel(this.#busy());
-        else this.#expireOutside(line, MIN_REST_MS);
+        else this.#expireOutside(line, REST_MS);
       },
       Math.max(1, delayMs),
     );
   }
 
   async #wait(line: Line): Promise<Answer> {
-    const { lines, transport } = this.context;
     let answer = await line.entry.run(this.#cancel, () => {
       clearTimeout(this.#timer);
-      return this.#put(SHORT_WAIT_MS);
+      return this.#put();
     });
     while (isWaiting(answer)) {
-      let waitMs = SHORT_WAIT_MS;
-      if (answer.fields.state === 'queued') {
-        const longestMs = Math.ceil(Math.min(this.#leftMs, LONG_WAIT_MS));
-        if (longestMs <= 0) break;
-        if (!line.queue(this)) await line.rest(this, longestMs, this.#cancel);
-        else if (transport.lanes.waits.hasRoom) waitMs = longestMs;
-        else
-          await line.rest(
-            this,
-            Math.min(longestMs, Math.max(MIN_REST_MS, REST_PER_LINE_MS * lines.size)),
-            this.#cancel,
-          );
-      }
-      answer = await this.#put(waitMs);
+      const isQueued = answer.fields.state === 'queued';
+      const longestMs = Math.ceil(Math.min(this.#leftMs, WAITER_POLL_MS));
+      if (isQueued && longestMs <= 0) break;
+      answer = (isQueued && (await this.#pause(line, longestMs))) || (await this.#put());
     }
     return answer;
   }
 
-  async #put(waitMs: number): Promise<Answer> {
+  /** Waits in a call if the request can be next and there is room, or else in the process. */
+  async #pause(line: Line, longestMs: number): Promise<Answer | undefined> {
+    const { transport } = this;
+    let restMs = longestMs;
+    const canBeNext = line.queue(this);
+    if (canBeNext && transport.waits.free === 0) {
+      restMs = Math.max(REST_MS, (1000 * this.context.lines.size) / ASKS_PER_SECOND);
+    } else if (canBeNext) {
+      this.#cancel.check();
+      const call = { ...this.#copy(longestMs), waitMs: longestMs };
+      const answer = await transport.waits.run(undefined, () => transport.attempt(call));
+      if (answer instanceof Answer) {
+        this.#heardAt = steady();
+        return answer;
+      }
+      restMs = PAUSE_MS;
+    }
+    await line.rest(this, Math.min(longestMs, restMs), this.#cancel);
+    return undefined;
+  }
+
+  /** Asks for the lock. Unless the request is a single try, the shortest wait takes or keeps a place in the queue. */
+  async #put(): Promise<Answer> {
+    const answer = await this.transport.send(
+      Object.assign(this.#copy(Math.min(this.terms.timeoutMs, 1)), {
+        lane: 'requests',
+        failed: this.failed,
+        perhaps: PERHAPS,
+        since: this.#heardAt,
+        deadline: this.#began + patienceOf(this.terms),
+      } as const),
+    );
+    this.#heardAt = steady();
+    return answer;
+  }
+
+  #copy(waitMs: number): Copy {
     const { name, ttlMs, atLeastMs, capacity, permits, mode, actor } = this.terms;
-    const isLong = waitMs > SHORT_WAIT_MS;
-    const answer = await this.context.transport.send({
+    return {
       method: 'PUT',
       path: this.path,
       secret: this.id,
       headers: JSON_BODY,
       body: JSON.stringify({
         name,
-        label: this.context.label,
+        label: this.transport.settings.label,
         ttl_seconds: ttlMs / 1000,
         wait_seconds: waitMs / 1000,
         at_least_seconds: atLeastMs ? atLeastMs / 1000 : undefined,
@@ -150,17 +169,9 @@ export class Request {
         mode,
         actor,
       }),
-      waitMs: isLong ? waitMs : 0,
-      lane: isLong ? 'waits' : 'requests',
-      failed: this.failed,
-      perhaps: PERHAPS,
-      since: this.#heardAt,
-      deadline: this.#began + patienceOf(this.terms),
       cancel: this.#cancel,
       observe: exchange => void (this.#underWay = exchange.then(result => this.#note(result), ignore)),
-    });
-    this.#heardAt = steady();
-    return answer;
+    };
   }
 
   #note(result: Answer | NoAnswer): void {
@@ -181,22 +192,21 @@ export class Request {
   }
 
   async #end<T>(ending: Promise<T>): Promise<T | undefined> {
-    const result = await within(RELEASE_TIMEOUT_MS, ending);
+    const result = await within(RELEASE_MS, ending, TURNS_TO_CONNECT);
     this.context.lines.get(this.terms.name)?.wakeFront();
     this.context.requestEnded();
     return result;
   }
 
-  /** A lease stands still while the server is down, so this call is repeated beyond the ttl. */
   #delete(unused: boolean): Promise<Answer | undefined> {
     const path = unused ? `${this.path}?unused=true` : this.path;
-    const deadline = steady() + MAX_END_MS;
-    return this.context.transport
+    const deadline = steady() + BACKGROUND_RELEASE_MS;
+    return this.transport
       .send({
         method: 'DELETE',
         path,
         secret: this.id,
-        lane: 'releases',
+        lane: 'endings',
         failed: 'cannot release',
         background: true,
         deadline,

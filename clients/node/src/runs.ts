@@ -7,8 +7,13 @@ import type { Occurrence } from './occurrences';
 import { segment } from './store';
 
 const PREFIX = '.claviger/once/';
-const FORMAT = '1';
+export const FORMAT = '1';
 const STATES = ['running', 'succeeded', 'failed', 'abandoned'];
+/** Any client can write these records, so each field has a limit where it is read. */
+const MAX_TEXT_LENGTH = 255;
+const MAX_LONG_TEXT_LENGTH = 1024;
+const MAX_FIELDS = 32;
+const MAX_TIME = 2 ** 48;
 
 /** The last attempt under a key. */
 export interface Run {
@@ -41,6 +46,29 @@ export function summaryKey(name: string): string {
   return `${PREFIX}${name}/ `;
 }
 
+export function startKey(name: string): string {
+  return `${PREFIX}${name}/  `;
+}
+
+export function cut(text: string, limit = MAX_LONG_TEXT_LENGTH): string {
+  return text.length > limit ? text.slice(0, limit).replace(/[\ud800-\udbff]$/, '') : text;
+}
+
+/** Reads fields that only serve the check. */
+export function readFields(text = ''): Record<string, string | undefined> {
+  const fields = [...new URLSearchParams(text)].filter(([name]) => /^[a-z_]{1,32}$/.test(name) && name !== 'result');
+  return Object.fromEntries(
+    fields
+      .slice(0, MAX_FIELDS)
+      .map(([name, value]) => [name, ['schedule', 'key'].includes(name) ? cut(value) : cut(value, MAX_TEXT_LENGTH)]),
+  );
+}
+
+/** Returns NaN for a time that no calendar has. */
+export function timeOf(text = ''): number {
+  return /^-?\d+$/.test(text) && Math.abs(Number(text)) <= MAX_TIME ? Number(text) : NaN;
+}
+
 /** Returns undefined if the record is damaged or comes from a newer version. */
 export function decode(record: StoredRecord): Run | undefined {
   const fields = new URLSearchParams(record.text);
@@ -54,7 +82,7 @@ export function decode(record: StoredRecord): Run | undefined {
   return {
     state,
     attempts: Number(attempts),
-    host,
+    host: cut(host, MAX_TEXT_LENGTH),
     token,
     startedMs: Number(started),
     durationMs: duration === undefined ? undefined : Number(duration),
@@ -63,7 +91,7 @@ export function decode(record: StoredRecord): Run | undefined {
 }
 
 export function encode({ occurrence, ...run }: Run): string {
-  const fields = {
+  return form({
     format: FORMAT,
     state: run.state,
     attempts: run.attempts,
@@ -76,12 +104,15 @@ export function encode({ occurrence, ...run }: Run): string {
     max_attempts: run.maxAttempts,
     deadline_ms: run.deadlineMs,
     watched: run.watched ? undefined : 'false',
-    schedule: occurrence?.schedule,
-    zone: occurrence?.zone,
-    scheduled_ms: occurrence?.start,
-    next_ms: occurrence?.next,
-    due_ms: occurrence?.due,
-  };
+    ...(occurrence && fieldsOfOccurrence(occurrence)),
+  });
+}
+
+export function fieldsOfOccurrence({ schedule, zone, start, next, due }: Occurrence): Record<string, string | number> {
+  return { schedule, zone, scheduled_ms: start, next_ms: next, due_ms: due };
+}
+
+export function form(fields: Record<string, string | number | bigint | undefined>): string {
   const encoded = new URLSearchParams();
   for (const [name, value] of Object.entries(fields)) if (value !== undefined) encoded.append(name, String(value));
   return String(encoded);

@@ -7,8 +7,6 @@ import * as check from './check';
 import { type Server, type Url, parseUrl } from './url';
 import * as values from './values';
 
-const CONNECT_TIMEOUT_MS = 5000;
-const RECONNECT_TIMEOUT_MS = 45_000;
 /** The option of the URL and the variable of each setting. */
 const SOURCES = {
   password: ['', 'CLAVIGER_PASSWORD'],
@@ -23,11 +21,19 @@ const SOURCES = {
 
 export interface Settings {
   readonly servers: readonly Server[];
-  readonly tls: SecureContext | undefined;
-  readonly password: string | undefined;
   readonly label: string;
-  readonly connectTimeoutMs: number;
-  readonly reconnectTimeoutMs: number;
+  readonly connectTimeoutMs: number | undefined;
+  readonly reconnectTimeoutMs: number | undefined;
+  /** Reads the files anew each time. */
+  readCredentials(): Credentials;
+}
+
+export interface Credentials {
+  /** The password, encoded for Basic authentication. */
+  readonly basic: string | undefined;
+  readonly tls: SecureContext | undefined;
+  /** Differs if the password or a file of TLS does. */
+  readonly content: string;
 }
 
 /** The value of a setting, and the name under which the user gave it. Only URLs and variables give a `text`. */
@@ -38,15 +44,23 @@ export function readSettings(given: unknown, options: ConnectOptions): Settings 
   const url = parseUrl(urlText(given), variable('CLAVIGER_HTTP_PORT'));
   const [label] = firstSource(options, url, 'label');
   const [timeout] = firstSource(options, url, 'connectTimeoutMs');
+  const tlsGiven = firstSource(options, url, 'tls', 'tlsCa', 'tlsCert', 'tlsKey');
+  const passwordGiven = firstSource(options, url, 'password', 'passwordFile');
+  const { reconnectTimeoutMs } = options;
   return {
     servers: url.servers,
-    tls: tlsOf(url.scheme, firstSource(options, url, 'tls', 'tlsCa', 'tlsCert', 'tlsKey')),
-    password: passwordOf(firstSource(options, url, 'password', 'passwordFile')),
     label: label ? check.text(label.name, label.value, check.MAX_LABEL_LENGTH) : defaultLabel(),
     connectTimeoutMs: timeout
       ? check.millis(timeout.name, timeout.text ? values.duration(timeout.name, timeout.text) : timeout.value, 1)
-      : CONNECT_TIMEOUT_MS,
-    reconnectTimeoutMs: check.millis('reconnectTimeoutMs', options.reconnectTimeoutMs ?? RECONNECT_TIMEOUT_MS, 1),
+      : undefined,
+    reconnectTimeoutMs:
+      reconnectTimeoutMs === undefined ? undefined : check.millis('reconnectTimeoutMs', reconnectTimeoutMs, 1),
+    readCredentials() {
+      const [tls, pem] = tlsOf(url.scheme, tlsGiven) ?? [];
+      const password = passwordOf(passwordGiven);
+      const basic = password && Buffer.from(`:${password}`).toString('base64');
+      return { basic, tls, content: `${basic} ${pem}` };
+    },
   };
 }
 
@@ -57,8 +71,8 @@ function variable(name: string): string | undefined {
 
 function urlText(url: unknown = variable('CLAVIGER_URL')): string {
   // There is no default: client.yaml may send the command line to another server, with other locks.
-  if (url === undefined)
-    throw new RangeError('no server is named. Pass a URL such as http://HOST:3145, or set CLAVIGER_URL');
+  if (url === undefined || url === '')
+    throw new values.Absent('no server is named. Pass a URL such as http://HOST:3145, or set CLAVIGER_URL');
   return [url]
     .flat()
     .map(each => check.text('url', each instanceof URL ? each.href : each, Infinity))
@@ -83,7 +97,7 @@ function passwordOf([password, file]: Given[]): string | undefined {
     : password && values.password(password.name, password.value);
 }
 
-function tlsOf(scheme: string, given: Given[]): SecureContext | undefined {
+function tlsOf(scheme: string, given: Given[]): [SecureContext, pem: string] | undefined {
   const [tls, ...files] = given;
   const names = given.flatMap(each => each?.name ?? []).join(' and ');
   const isImplied = scheme === 'https' || files.some(Boolean);
@@ -101,7 +115,14 @@ function tlsOf(scheme: string, given: Given[]): SecureContext | undefined {
   if (!cert !== !key) throw new RangeError('a client certificate needs both tlsCert and tlsKey');
   try {
     // As on the command line, the file of CAs may hold the server's own certificate.
-    return createSecureContext({ ca, cert, key, minVersion: 'TLSv1.2', allowPartialTrustChain: ca !== undefined });
+    const context = createSecureContext({
+      ca,
+      cert,
+      key,
+      minVersion: 'TLSv1.2',
+      allowPartialTrustChain: ca !== undefined,
+    });
+    return [context, [ca, cert, key].join()];
   } catch {
     throw new RangeError(
       `cannot use ${names}. The certificate and the key must belong together, and the key must not be encrypted`,

@@ -3,12 +3,12 @@ import { type Answer, type Fields, PERHAPS, fieldsOf, serialOf, textOf } from '.
 import type { StoredRecord } from './api';
 import { steady } from './clock';
 import { ConflictError, LockLostError } from './errors';
+import { withJson } from './json';
 import { quote } from './messages';
-import type { Call, Transport } from './transport';
+import { GRACE_MS, RECONNECT_MS } from './times';
+import type { Call, Lane, Transport } from './transport';
 import type { Cancellation } from './waiting';
 
-/** The server keeps the result of a write for 60 s (H6). A later copy would write again. */
-const MAX_REPEAT_MS = 45_000;
 const OWN_PREFIX = '.claviger/';
 
 export interface Conditions {
@@ -18,7 +18,7 @@ export interface Conditions {
 }
 
 export function recordOf(key: string, value: Buffer, version: bigint): StoredRecord {
-  return { key, value, version, text: value.toString() };
+  return withJson({ key, value, version, text: value.toString() });
 }
 
 /** Returns a key or an item as one part of a longer name. */
@@ -35,7 +35,7 @@ export function isListed(key: string, prefix: string): boolean {
 export class Store {
   constructor(
     private readonly transport: Transport,
-    private readonly lane: Call['lane'],
+    private readonly lane: Lane,
     private readonly cancel?: Cancellation,
     private readonly limitMs = Infinity,
   ) {}
@@ -106,11 +106,12 @@ export class Store {
     if (version === 0n) headers['if-none-match'] = '*';
     if (version) headers['if-match'] = `"${version}"`;
     if (guard) headers['claviger-fence'] = `${encodeURIComponent(guard.name)}=${guard.token}`;
-    const deadline = steady() + Math.min(this.limitMs, MAX_REPEAT_MS);
     const answer = await this.transport.send({
       ...call,
       headers,
-      deadline,
+      deadline: steady() + Math.min(this.limitMs, RECONNECT_MS),
+      // A later copy could write again (H6).
+      notAfter: steady() + RECONNECT_MS + GRACE_MS,
       perhaps: PERHAPS,
       lane: this.lane,
       cancel: this.cancel,

@@ -1,16 +1,12 @@
 // The summary of a periodic job: its newest run and its last success, as `io.claviger.once.JobHistory` reads them.
-import { DAY_MS, HOUR_MS, MAX_DURATION_MS } from './clock';
 import type { Grant } from './grant';
 import { quote, warn } from './messages';
 import { type Occurrence, contradict, describe } from './occurrences';
-import { type Run, encode, summaryKey } from './runs';
+import { checkRetentionMs, isFarAhead } from './retention';
+import { FORMAT, type Run, cut, encode, form, readFields, startKey, summaryKey, timeOf } from './runs';
 import { Store } from './store';
+import { SUMMARY_MS } from './times';
 import type { Transport } from './transport';
-
-const FORMAT = '1';
-const RETENTION_MS = 400 * DAY_MS;
-const PATIENCE_MS = 10_000;
-const MAX_CLOCK_DIFFERENCE_MS = HOUR_MS;
 
 /** A run in a summary. */
 interface Copy extends Occurrence {
@@ -31,7 +27,7 @@ export class Summary {
     private readonly guard: Grant,
     private readonly own: Occurrence,
   ) {
-    this.#store = new Store(transport, 'jobs', undefined, PATIENCE_MS);
+    this.#store = new Store(transport, 'endings', undefined, SUMMARY_MS);
     this.#key = summaryKey(guard.name);
   }
 
@@ -51,7 +47,7 @@ export class Summary {
         );
       }
       if (run.watched) this.#before = before;
-      else if (record) await this.#store.delete(this.#key, { guard });
+      else if (record) for (const key of [startKey(guard.name), this.#key]) await this.#store.delete(key, { guard });
       if (!(run.state === 'succeeded' && last?.hasSucceeded && last.due === own.due)) await this.update(run);
     } catch (failure) {
       this.#warn(failure);
@@ -69,8 +65,7 @@ export class Summary {
       if (last) {
         const earlier = success && success !== last && { success_key: success.key, success: success.text };
         const fields = new URLSearchParams({ format: FORMAT, run_key: last.key, run: last.text, ...earlier });
-        const ttlMs = Math.min(MAX_DURATION_MS, RETENTION_MS + Math.max(0, last.due - Date.now()));
-        await this.#store.put(this.#key, String(fields), { guard }, ttlMs);
+        await this.#store.put(this.#key, String(fields), { guard }, checkRetentionMs(last.due));
       } else {
         await this.#store.delete(this.#key, { guard });
       }
@@ -89,18 +84,30 @@ export class Summary {
 
 /** Returns nothing for a damaged text. */
 function copyOf(key: string | null, text: string): Copy[] {
-  const fields = Object.fromEntries(new URLSearchParams(text));
+  const fields = readFields(text);
   const { schedule = '', zone = '', host = '' } = fields;
-  const [start, next, due] = [Number(fields.scheduled_ms), Number(fields.next_ms), Number(fields.due_ms)];
+  const [start, next, due] = [timeOf(fields.scheduled_ms), timeOf(fields.next_ms), timeOf(fields.due_ms)];
   // A late repetition does not become the newest run.
-  const place = Math.min(Math.max(Number(fields.started_ms), start), next - 1);
+  const place = Math.min(Math.max(timeOf(fields.started_ms), start), next - 1);
   if (key === null || !Number.isFinite(place + due)) return [];
-  return [{ key, text, host, schedule, zone, start, next, due, place, hasSucceeded: fields.state === 'succeeded' }];
+  return [
+    {
+      key: cut(key),
+      text: form(fields),
+      host,
+      schedule,
+      zone,
+      start,
+      next,
+      due,
+      place,
+      hasSucceeded: fields.state === 'succeeded',
+    },
+  ];
 }
 
 /** A run from the future would hide all others, so it counts as the oldest. */
 function newest(copies: Copy[]): Copy | undefined {
-  const future = Date.now() + MAX_CLOCK_DIFFERENCE_MS;
   const sorted = copies.toSorted((a, b) => b.place - a.place || Number(b.key > a.key) - Number(b.key < a.key));
-  return sorted.find(each => each.place < future) ?? sorted[0];
+  return sorted.find(each => !isFarAhead(each.place)) ?? sorted[0];
 }

@@ -1,9 +1,10 @@
 import type { LockOptions } from './api';
 import * as check from './check';
 import { DAY_MS, MAX_DURATION_MS } from './clock';
+import { quote, warnOnce } from './messages';
+import { DEFAULT_TTL_MS } from './times';
 import { Cancellation } from './waiting';
 
-const DEFAULT_TTL_MS = 30_000;
 const MAX_TTL_MS = 7 * DAY_MS;
 
 export const LEASE_OPTIONS = ['timeoutMs', 'ttlMs', 'atMostMs', 'signal'];
@@ -42,8 +43,10 @@ export function termsOf(
     throw new RangeError('mode cannot be combined with capacity or permits');
   if (permits !== undefined && capacity === undefined)
     throw new RangeError('permits needs the capacity of the semaphore');
+  if (check.text('name', name, check.MAX_NAME_LENGTH).includes('${'))
+    warnOnce(`the name ${quote(name)} is used as it is, so all calls share one lock. For a template, use backticks`);
   return {
-    name: check.text('name', name, check.MAX_NAME_LENGTH),
+    name,
     timeoutMs: check.millis('timeoutMs', timeoutMs),
     ttlMs: check.millis('ttlMs', ttlMs, 1000, MAX_TTL_MS),
     atLeastMs: check.millis('atLeastMs', atLeastMs, 0, MAX_TTL_MS),

@@ -4,22 +4,19 @@ import * as check from './check';
 import { steady } from './clock';
 import type { Context } from './context';
 import { AttemptsExhaustedError, LockBusyError, LockLostError, RejectedError } from './errors';
-import { Grant } from './grant';
-import { Handle, failureOf } from './lease';
+import type { Grant } from './grant';
+import { Handle, failureOf, take } from './lease';
 import { quote, warnOnce } from './messages';
-import { type Occurrence, waitLimitMs } from './occurrences';
+import type { Occurrence } from './occurrences';
+import { resultOf } from './results';
 import { type Run, decode, encode, recordKey } from './runs';
 import { Store } from './store';
 import { Summary } from './summary';
 import type { Terms } from './terms';
+import { RECORDING_MS, STEP_MS } from './times';
 import { ignore, sleep } from './waiting';
 
-const MAX_RESULT_BYTES = 64 * 1024;
-/** The write of a success is repeated for this long, for example on a full disk. Without it, the job would run again. */
-const RECORDING_MS = 60_000;
-const RECORDING_PAUSE_MS = 1000;
-
-type Task = (attempt: Attempt) => unknown;
+export type Task = (attempt: Attempt) => unknown;
 
 export interface Plan {
   readonly key: string;
@@ -32,21 +29,25 @@ export interface Plan {
 export class Turn {
   readonly #store: Store;
   readonly #recordKey: string;
+  /** Whether the task was called. Until then, `run` may be repeated. */
+  hasBegun = false;
+  /** An attempt that has not started, with the record that it replaces. An outage can keep it from being taken back. */
+  #unstarted?: { token: bigint; before: [Run?, StoredRecord?] };
 
   constructor(
     private readonly context: Context,
     private readonly terms: Terms,
     private readonly plan: Plan,
   ) {
-    this.#store = new Store(context.transport, 'jobs');
+    this.#store = new Store(context.transport, 'endings');
     this.#recordKey = recordKey(terms.name, plan.key);
   }
 
-  async run(task: Task): Promise<Outcome> {
-    const limitMs = this.plan.occurrence ? waitLimitMs(this.plan.occurrence, Date.now()) : Infinity;
+  /** @param limitMs the time until the next scheduled run. */
+  async run(task: Task, limitMs: number): Promise<Outcome> {
     let grant;
     try {
-      grant = await Grant.acquire(this.context, { ...this.terms, timeoutMs: Math.min(this.terms.timeoutMs, limitMs) });
+      grant = await take(this.context, { ...this.terms, timeoutMs: Math.min(this.terms.timeoutMs, limitMs) });
     } catch (failure) {
       // The holder may be a later run (O8).
       const [last] = failure instanceof LockBusyError && limitMs < Infinity ? await this.#read() : [];
@@ -63,23 +64,30 @@ export class Turn {
   async #runLocked(grant: Grant, task: Task): Promise<Outcome> {
     const { plan, terms } = this;
     const summary = plan.occurrence && new Summary(this.context.transport, grant, plan.occurrence);
-    const [last, previous] = await this.#read();
+    const found = await this.#read();
+    const unstarted = this.#unstarted;
+    const [last, previous] = unstarted && unstarted.token === found[0]?.token ? unstarted.before : found;
     if (last?.state === 'succeeded') {
       await summary?.begin({ ...last, ...plan });
       return this.#outcome(false, last);
     }
     const run = this.#attemptAfter(last, grant);
+    this.#unstarted = { token: grant.token, before: [last, previous] };
     try {
       await this.#write(grant, encode(run));
       await summary?.begin(run);
       grant.check();
       terms.cancel?.check();
-      this.context.closing.check();
     } catch (failure) {
       // A job that cannot start uses no attempt (O3).
       await this.#write(grant, previous?.text).then(() => summary?.update(), ignore);
       throw failure;
     }
+    this.hasBegun = true;
+    return this.context.running.run(grant, 'job', () => this.#attempt(grant, run, summary, task));
+  }
+
+  async #attempt(grant: Grant, run: Run, summary: Summary | undefined, task: Task): Promise<Outcome> {
     const began = steady();
     const ended = (state: string): Run => ({
       ...run,
@@ -90,16 +98,18 @@ export class Turn {
     let value;
     try {
       const lease = new JobLease(grant);
-      value = check.finished(await task({ number: run.attempts, key: plan.key, lease, signal: lease.signal }));
+      value = check.finished(await task({ number: run.attempts, key: this.plan.key, lease, signal: lease.signal }));
+      await grant.catchUp();
       // A task that was told to stop may have returned early.
       grant.check();
     } catch (failure) {
+      await grant.catchUp();
       const [failed, error] = [ended('failed'), failureOf(grant, failure)];
       // The next caller treats a missing report like a failure.
       await this.#write(grant, encode(failed)).then(() => summary?.update(failed), ignore);
       throw error;
     }
-    const succeeded = { ...ended('succeeded'), result: this.#resultOf(value) };
+    const succeeded = { ...ended('succeeded'), result: resultOf(grant.name, value) };
     await this.#writePersistently(grant, encode(succeeded));
     await summary?.update(succeeded);
     return this.#outcome(true, succeeded);
@@ -125,24 +135,12 @@ export class Turn {
     };
   }
 
-  /** The work is done, even if its result cannot be kept. */
-  #resultOf(value: unknown): Buffer | undefined {
-    try {
-      return value === undefined || value === null ? undefined : check.data('it', value, MAX_RESULT_BYTES);
-    } catch (failure) {
-      warnOnce(
-        `the job ${quote(this.terms.name)} has succeeded, but its result is not kept: ${(failure as Error).message}`,
-      );
-      return undefined;
-    }
-  }
-
   #outcome(ran: boolean, { result }: Run): Outcome {
     return { ran, key: this.plan.key, result, text: result?.toString() };
   }
 
   async #read(): Promise<[Run?, StoredRecord?]> {
-    const record = await new Store(this.context.transport, 'jobs', this.terms.cancel).get(this.#recordKey);
+    const record = await new Store(this.context.transport, 'endings', this.terms.cancel).get(this.#recordKey);
     const run = record && decode(record);
     if (!record || run) return [run, record];
     throw new RejectedError(
@@ -153,7 +151,7 @@ export class Turn {
 
   /** The server decides whether the lock is still held: a lease outlasts a restart, even if its holder cannot know. */
   async #writePersistently(guard: Grant, value: string): Promise<void> {
-    for (const deadline = steady() + RECORDING_MS; ; await sleep(RECORDING_PAUSE_MS)) {
+    for (const deadline = steady() + RECORDING_MS; ; await sleep(STEP_MS)) {
       try {
         await this.#store.put(this.#recordKey, value, { guard }, this.plan.occurrence?.retentionMs);
         return;

@@ -1,6 +1,7 @@
 // Reads the values of variables, URL options and password files, in the forms that the command line accepts.
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
+import { isAbsolute } from 'node:path';
 import * as check from './check';
 import { DAY_MS, HOUR_MS } from './clock';
 import { quote } from './messages';
@@ -8,6 +9,9 @@ import { quote } from './messages';
 const MAX_PASSWORD_BYTES = 4096;
 const QUOTES: Record<string, string> = { '"': '"', "'": "'", '“': '”', '‘': '’', '„': '“', '«': '»' };
 const UNITS: Record<string, number> = { ms: 1, s: 1000, min: 60_000, m: 60_000, h: HOUR_MS, d: DAY_MS };
+
+/** A setting that is not there yet, as during a build. */
+export class Absent extends RangeError {}
 
 function trim(text: string): string {
   return text.replace(/^[\p{Z}\p{Cc}\p{Cf}]+|[\p{Z}\p{Cc}\p{Cf}]+$/gu, '');
@@ -45,7 +49,8 @@ export function file(what: string, name: unknown): Buffer {
   } catch (failure) {
     // The name is left out: it may be a password or a key that was passed in place of its file.
     const { code } = failure as NodeJS.ErrnoException;
-    throw new RangeError(
+    // A secret is mounted at an absolute path when the program runs.
+    throw new (code === 'ENOENT' && isAbsolute(path) ? Absent : RangeError)(
       `${what} names a file that cannot be read (${code}). Relative names start from ${process.cwd()}`,
     );
   }

@@ -1,5 +1,5 @@
 // Ways to wait that can be cancelled.
-import { MAX_TIMER_MS, clearTimeout, setTimeout } from './clock';
+import { clearTimeout, setTimeout } from './clock';
 
 export function ignore(): void {}
 
@@ -104,14 +104,6 @@ export function sleep(ms: number, cancel?: Cancellation, background = false): Pr
   });
 }
 
-/** Returns the result of a promise, or `undefined` after a time. */
-export function within<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(resolve, Math.max(1, Math.min(ms, MAX_TIMER_MS)), undefined);
-    void promise.then(resolve, reject).then(() => clearTimeout(timer));
-  });
-}
-
 /** A fair semaphore within the process. */
 export class Limit {
   readonly #waiting = new Set<() => void>();
@@ -121,12 +113,12 @@ export class Limit {
     this.#free = permits;
   }
 
-  get hasRoom(): boolean {
-    return this.#free > 0;
+  get free(): number {
+    return this.#free;
   }
 
   async run<T>(cancel: Cancellation | undefined, work: () => Promise<T>): Promise<T> {
-    if (this.hasRoom) {
+    if (this.#free > 0) {
       this.#free--;
     } else {
       await until(cancel, done => {

@@ -3,10 +3,11 @@ import { type Fields, fieldsOf, serialOf, textOf } from './answer';
 import type { Holder, LockChange, RecordChange, StoredRecord } from './api';
 import * as check from './check';
 import { RejectedError } from './errors';
+import { withJson } from './json';
 import { quote } from './messages';
 import { type Store, isListed, recordOf } from './store';
 
-const MAX_ENTRIES = 10_000;
+export const MAX_ENTRIES = 10_000;
 const MAX_LISTED_HOLDERS = 100;
 const LOCKS_PER_PAGE = 50;
 
@@ -17,6 +18,8 @@ export interface Watched<C> {
   snapshot(items: Fields[]): C;
   /** Returns undefined for a change that the caller does not see. */
   change(item: Fields): C | undefined;
+  /** Returns the entry of a snapshot that an item is or changes, and its size. A removed entry has none. */
+  entry(item: Fields): [id: string, size?: number];
   /** Reads the items of a snapshot from a server without watches. */
   read(store: Store): Promise<Fields[]>;
 }
@@ -41,6 +44,11 @@ export class WatchedRecords implements Watched<RecordChange> {
     if (!isListed(key, this.name)) return undefined;
     if (item.type === 'put') return { type: 'put', record: recordIn(item) };
     return item.type === 'removed' ? { type: 'removed', key, expired: item.cause === 'expired' } : undefined;
+  }
+
+  entry({ type, key, value_base64: value }: Fields): [string, number?] {
+    const id = textOf(key);
+    return type === 'removed' ? [id] : [id, id.length + Buffer.byteLength(textOf(value), 'base64')];
   }
 
   async read(store: Store): Promise<Fields[]> {
@@ -77,8 +85,19 @@ export class WatchedLocks implements Watched<LockChange> {
     const holder = holderIn(item);
     if (item.type === 'granted') return { type: 'granted', holder };
     return item.type === 'ended'
-      ? { type: 'ended', holder, cause: textOf(item.cause), heldMs: 1000 * Number(item.held_seconds) }
+      ? {
+          type: 'ended',
+          holder,
+          cause: textOf(item.cause),
+          heldMs: 1000 * Number(item.held_seconds),
+          free: item.free === true,
+        }
       : undefined;
+  }
+
+  entry({ type, name, token, label, actor }: Fields): [string, number?] {
+    const id = `${textOf(token)} ${textOf(name)}`;
+    return type === 'ended' ? [id] : [id, [name, label, actor].map(textOf).join('').length];
   }
 
   async read(store: Store): Promise<Fields[]> {
@@ -104,17 +123,19 @@ export class WatchedLocks implements Watched<LockChange> {
   }
 }
 
-function recordIn(item: Fields): StoredRecord {
-  return recordOf(textOf(item.key), Buffer.from(textOf(item.value_base64), 'base64'), serialOf(item.version) ?? 0n);
+function recordIn({ key, value_base64: value, version, ttl_seconds: seconds }: Fields): StoredRecord {
+  const record = recordOf(textOf(key), Buffer.from(textOf(value), 'base64'), serialOf(version) ?? 0n);
+  return typeof seconds === 'number' ? Object.assign(record, { timeLeftMs: Math.round(1000 * seconds) }) : record;
 }
 
-function holderIn(item: Fields): Holder {
-  return {
-    name: textOf(item.name),
-    token: serialOf(item.token) ?? 0n,
-    permits: Number(item.permits),
-    label: textOf(item.label),
-  };
+function holderIn({ name, token, permits, label, actor }: Fields): Holder {
+  return withJson({
+    name: textOf(name),
+    token: serialOf(token) ?? 0n,
+    permits: Number(permits),
+    label: textOf(label),
+    ...(textOf(actor) && { actor: textOf(actor) }),
+  });
 }
 
 function tooLarge(name: string, remedy: string): RejectedError {

@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
-import { AttemptsExhaustedError, LockBusyError, LockLostError } from 'claviger';
+import { AttemptsExhaustedError, LockBusyError, LockLostError, connect } from 'claviger';
 import { ofHour, ofPeriod } from '../dist/occurrences.js';
 import { Zone } from '../dist/zones.js';
-import { PACKAGE, aborted, run, server, test, warned } from './servers.mjs';
+import { PACKAGE, aborted, run, server, test, warned, warningsOf } from './servers.mjs';
 
 const python = (code, ...words) =>
   run('python3', ['-Bc', `import claviger, sys\n${code}`, ...words], {
     env: { PYTHONPATH: `${PACKAGE}/../python/src`, CLAVIGER_URL: server.url },
   });
+
+const startOf = name => `.claviger/once/${name}/  `;
+const fieldsOf = async (client, key) => Object.fromEntries(new URLSearchParams((await client.records.get(key)).text));
+const HOUR = 3_600_000;
+const hourly = (client, name, options, start = Date.now() - (Date.now() % 1000)) =>
+  client.onceAt(name, new Date(start), new Date(start + HOUR), options);
 
 test('O1 one caller runs a job, and Python and Java see its success', async ({ client, open, name }) => {
   const outcomes = await Promise.all(
@@ -84,7 +90,10 @@ test('O3 a job that is cancelled before its start uses no attempt', async ({ cli
   await assert.rejects(open(url).oncePer(name, 'month', { signal: controller.signal }).run(assert.fail), {
     name: 'AbortError',
   });
-  assert.deepEqual(await client.records.list(`.claviger/once/${name}/`), []);
+  assert.deepEqual(
+    (await client.records.list(`.claviger/once/${name}/`)).map(each => each.key),
+    [startOf(name)],
+  );
 });
 
 test('O4 no signal, close, release, full disk or odd result hides a success', async ({
@@ -104,7 +113,7 @@ test('O4 no signal, close, release, full disk or odd result hides a success', as
     await other.close({ timeoutMs: 0 });
     await lease.release();
     refusals = 1;
-    return { rows: 3 };
+    return new Map();
   });
   assert.equal((await client.once(name, 'v1').run(assert.fail)).ran, false);
   await warned(name, /result is not kept/);
@@ -126,7 +135,7 @@ test('O9 O13 the server reads the summary, and another schedule gives a warning'
   assert.deepEqual([state, schedule, zone], ['ok', 'month', 'Europe/Paris']);
   await client.oncePer(name, 'day', { watched: false }).run(() => {});
   await warned(name, /had "month in Europe\/Paris"/);
-  assert.equal(await client.records.get(`.claviger/once/${name}/ `), undefined);
+  for (const key of [`.claviger/once/${name}/ `, startOf(name)]) assert.equal(await client.records.get(key), undefined);
 });
 
 test('a damaged record stops the job, and a mistaken key gives a warning', async ({ client, name }) => {
@@ -136,4 +145,98 @@ test('a damaged record stops the job, and a mistaken key gives a warning', async
     client.once(name, key);
     await warned(`the key ${JSON.stringify(key)} of`, /never|also runs/);
   }
+});
+
+test('plain data that a task returns reaches every caller as JSON', async ({ client, name }) => {
+  const job = client.once(name, 'v1');
+  await job.run(() => ({ rows: [1n, 2], at: new Date(0) }));
+  assert.deepEqual(JSON.parse((await job.run(assert.fail)).text), { rows: ['1', 2], at: '1970-01-01T00:00:00.000Z' });
+});
+
+test('O19 a start that never gets its lock makes the job known to the check', async ({ client, name }) => {
+  const job = hourly(client, name, { timeoutMs: 0 }, Date.UTC(2020, 0));
+  await client.withLock(name, () => assert.rejects(job.run(assert.fail), LockBusyError));
+  assert.equal((await fieldsOf(client, startOf(name))).key, '2020-01-01T00:00Z');
+  await assert.rejects(server.command('once check', '--json', name), ({ stdout }) => {
+    assert.equal(JSON.parse(stdout).jobs[0].state, 'overdue');
+    return true;
+  });
+});
+
+test('O12 a start that cannot be written keeps no job from running', async ({ open, gateway, name }) => {
+  for (const status of [403, 503]) {
+    const url = await gateway(({ url }, forward) => (url.includes('%20%20') ? { status } : forward()));
+    assert((await hourly(open(url), `${name}/${status}`).run(() => {})).ran);
+  }
+  assert.deepEqual(warningsOf(name), []);
+});
+
+test('O11 a tolerance delays the time at which a job is overdue', async ({ client, name }) => {
+  const start = Date.now() - (Date.now() % 1000) - 2 * HOUR;
+  const states = [];
+  for (const toleranceMs of [undefined, 2 * HOUR]) {
+    await hourly(client, `${name}/${toleranceMs}`, { toleranceMs }, start).run(() => {});
+    states.push((await server.admin('job-states', { name: `${name}/${toleranceMs}` })).jobs[0].state);
+  }
+  assert.deepEqual(states, ['overdue', 'ok']);
+  await client.oncePer(name, 'hour', { toleranceMs: 60_000 }).run(() => {});
+  const { due_ms: due, next_ms: next } = await fieldsOf(client, startOf(name));
+  assert.equal(due - next, HOUR + 60_000);
+  assert.throws(() => hourly(client, name, { toleranceMs: 0 }), /toleranceMs must be from 1/);
+  assert.throws(() => client.once(name, 'v1', { toleranceMs: 1 }), /not an option/);
+});
+
+test('a scheduled start outlasts an outage with its key, unless it has a limit', async ({ t, open, gateway, name }) => {
+  let status = 502;
+  const url = await gateway((_, forward) => (status ? { status } : forward()));
+  const client = connect(url);
+  t.after(() => client.close());
+  const job = hourly(client, name);
+  const outcomes = [job, client.oncePer(`${name}/monthly`, 'month')].map(each => each.run(() => {}));
+  const ends = [
+    hourly(client, `${name}/limited`, { timeoutMs: 1 }),
+    hourly(open(url, { connectTimeoutMs: 1 }), `${name}/limited`),
+    client.onceAt(`${name}/frequent`, new Date(0), new Date(1000)),
+    client.once(`${name}/keyed`, 'v1'),
+  ];
+  await Promise.all(ends.map(each => assert.rejects(each.run(assert.fail), { name: 'UnavailableError' })));
+  for (const each of [`"${name}" keeps`, `${name}/monthly`]) await warned(each, /keeps its key/);
+  status = undefined;
+  const [{ ran, key }, monthly] = await Promise.all(outcomes);
+  assert.deepEqual([ran, key, monthly.ran], [true, job.key, true]);
+  assert.equal((await fieldsOf(client, startOf(name))).key, key);
+  status = 401;
+  await assert.rejects(hourly(client, name).run(assert.fail), { name: 'AccessDeniedError' });
+});
+
+test('O3 an attempt that an outage has kept from starting is not counted', async ({ t, gateway, name }) => {
+  let hasLost = false;
+  const url = await gateway(async (request, forward) => {
+    const answer = await forward();
+    if (request.headers['claviger-fence'] && !hasLost) {
+      hasLost = true;
+      await server.command('unlock', name, '--all', '--now');
+    }
+    return answer;
+  });
+  const client = connect(url, { connectTimeoutMs: 60_000 });
+  t.after(() => client.close());
+  assert.equal((await hourly(client, name, { attempts: 1 }).run(({ number }) => number)).text, '1');
+});
+
+test('O18 odd fields of another client are cut, and harm no later run', async ({ client, name }) => {
+  const [long, prefix] = ['x'.repeat(190_000), `.claviger/once/${name}/`];
+  const run = `format=1&state=succeeded&attempts=1&host=${long}&token=1&started_ms=0&schedule=${long}&scheduled_ms=0&next_ms=1&due_ms=1`;
+  await client.records.put(`${prefix} `, String(new URLSearchParams({ format: 1, run_key: 'old', run })));
+  await assert.rejects(
+    hourly(client, name).run(() => JSON.parse('{')),
+    SyntaxError,
+  );
+  const { text } = await client.records.get(`${prefix} `);
+  assert(text.length < 3000 && text.includes('success_key=old'), text.slice(0, 300));
+  await client.records.put(
+    `${prefix}v1`,
+    `format=1&state=failed&attempts=${'9'.repeat(300_000)}&host=a&token=1&started_ms=0`,
+  );
+  await assert.rejects(client.once(name, 'v1').run(assert.fail), /damaged/);
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { ConflictError, LockBusyError, LockLostError } from 'claviger';
-import { aborted, server, test } from './servers.mjs';
+import { aborted, server, test, warned, warningsOf } from './servers.mjs';
 
 test('withLock returns the result or the error of its work, and releases', async ({ client, name }) => {
   assert.equal(await client.withLock(name, lease => typeof lease.token), 'bigint');
@@ -148,6 +148,10 @@ test('K2 K3 records obey their conditions, whatever their names', async ({ clien
   assert.deepEqual([...(await records.get(key)).value], [0, 255]);
   await assert.rejects(records.put(key, '', { ifAbsent: true }), ConflictError);
   await assert.rejects(records.delete(key, { ifVersion: version + 1n }), ConflictError);
+  await assert.rejects(
+    records.put(key, '', { ifAbsent: true }),
+    ({ message }) => !/Nothing was.*Nothing was/i.test(message),
+  );
   const guard = await client.withLock(key, async lease => {
     const copy = JSON.parse(JSON.stringify(lease));
     await records.put(key, '', { guard: copy, ifVersion: version });
@@ -194,4 +198,42 @@ test('wrong arguments are refused with their cause', async ({ client, name }) =>
   ]) {
     await assert.rejects(async () => call(), message);
   }
+});
+
+test('work that awaits its own lock gets a warning, and no other waiter does', async ({ client, name }) => {
+  const [read, write] = [{ mode: 'read' }, { mode: 'write' }];
+  const shapes = {
+    plain: (lock, signal) => client.withLock(lock, () => client.withLock(lock, assert.fail, { signal })),
+    upgrade: (lock, signal) => client.withLock(lock, () => client.acquire(lock, { ...write, signal }), read),
+    job: (lock, signal) => client.once(lock, 'v1').run(() => Promise.all([client.acquire(lock, { signal })])),
+    indirect: (lock, signal) =>
+      client.withLock(lock, async () => {
+        await turn();
+        await client.once(`${lock}/job`, 'v1').run(() => client.once(lock, 'v1', { signal }).run(assert.fail));
+      }),
+  };
+  let later;
+  const innocent = [
+    client.withLock(`${name}/free`, () => sleep(700, void (later = client.withLock(`${name}/free`, () => {})))),
+    client.withLock(`${name}/free`, () => {}),
+    client.withLock(`${name}/shared`, () => client.withLock(`${name}/shared`, () => {}, read), read),
+  ];
+  await Promise.all(
+    Object.entries(shapes).map(async ([shape, nest]) => {
+      const controller = new AbortController();
+      const nested = assert.rejects(nest(`${name}/${shape}`, controller.signal), { name: 'AbortError' });
+      await warned(`"${name}/${shape}"`, /waits for itself/);
+      controller.abort();
+      await nested;
+    }),
+  );
+  await Promise.all(innocent);
+  await later;
+  assert.equal(warningsOf(name).length, Object.keys(shapes).length);
+  assert.match(new Error('plain').stack, /^Error: plain\n/);
+});
+
+test('a name with an unfilled template gives a warning', async ({ client, name }) => {
+  await client.withLock(name + '/${id}', () => {});
+  await warned(name, /use backticks/);
 });

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { AccessDeniedError, connect } from 'claviger';
 import { parseUrl } from '../dist/url.js';
-import { LIMIT, command, folder, freePort, run, serve, server, test, until, warned } from './servers.mjs';
+import { LIMIT, command, folder, freePort, run, serve, server, test, until, warned, warningsOf } from './servers.mjs';
 
 test("H7 a proxy's 502 is repeated, before and after the server has the call", async ({ open, gateway, name }) => {
   const tries = {};
@@ -139,6 +140,18 @@ test('TLS, a client certificate and a password come from options or variables', 
   );
   await assert.rejects(lock({ ...tls, password: 'wrong' }), AccessDeniedError);
   await assert.rejects(lock({ ...tls, tlsCa: undefined, connectTimeoutMs: Infinity }), /certificate is not trusted/);
+  const https = secure.url.replace('http', 'https');
+  await assert.rejects(connect(https).oncePer(name, 'month').run(assert.fail), /certificate is not trusted/);
+  await assert.rejects(
+    connect(https, { tlsCa: tls.tlsCa }).oncePer(name, 'month').run(assert.fail),
+    /refuses the client cert/,
+  );
+
+  await command('certs', 'init', '--dir', `${dir}/other`, '127.0.0.1');
+  const rotating = open(https, { ...tls, tlsCa: `${dir}/other/ca.pem`, passwordFile: `${dir}/secret` });
+  await assert.rejects(rotating.records.get(name), /certificate is not trusted/);
+  copyFileSync(tls.tlsCa, `${dir}/other/ca.pem`);
+  assert.equal(await rotating.records.get(name), undefined);
 });
 
 test('URLs are read as in Python, and a wrong setting is refused without its secret', async () => {
@@ -147,7 +160,6 @@ test('URLs are read as in Python, and a wrong setting is refused without its sec
   assert.deepEqual(servers('HTTP://lock1:1/x/api/v1/,lock2'), ['lock1:1/x/api/v1/', 'lock2:80/api/v1/']);
   await warned('lock2', /has no port/);
   for (const [url, options, message] of [
-    [undefined, {}, /set CLAVIGER_URL/],
     ['http://me:sesame@a', {}, /must not contain/],
     ['http://a?password=sesame', {}, /not an option/],
     ['postgres://me:sesame@a', {}, /only in Java/],
@@ -162,4 +174,46 @@ test('URLs are read as in Python, and a wrong setting is refused without its sec
       error => message.test(error.message) && !inspect(error).includes('sesame'),
     );
   }
+});
+
+test('a connection that has died in silence costs no call', async ({ open, faultProxy, name }) => {
+  const calls = [
+    async client => (await client.tryAcquire(`${name}/try`)).release(),
+    client => client.withLock(`${name}/short`, () => {}, { timeoutMs: 100 }),
+    client => client.pool(`${name}/pool`, ['a']).withItem(() => {}, { timeoutMs: 0 }),
+    client => client.records.put(name, 'a', { ifAbsent: true }),
+  ];
+  const proxy = await faultProxy();
+  const clients = calls.map(() => open(proxy.url, { reconnectTimeoutMs: 1000 }));
+  for (const client of clients) await client.records.get(name);
+  let dropped = 0;
+  await until(async () => (dropped += Number(await proxy('dropIdle', 1))) >= clients.length);
+  await Promise.all(calls.map((call, index) => call(clients[index])));
+  assert.deepEqual(warningsOf(name), []);
+});
+
+test('short locks share one connection, and long ones a second', async ({ open, gateway, name }) => {
+  const sockets = new Set();
+  const client = open(await gateway((request, forward) => (sockets.add(request.socket), forward())));
+  for (const ms of [100, 100, 100, 600, 600]) await client.withLock(name, () => sleep(ms));
+  assert(sockets.size <= 2, `${sockets.size} connections`);
+});
+
+test('a changed password file is read again, by calls and watches', async ({ client, open, gateway, name }) => {
+  const passwordFile = `${folder()}/secret`;
+  let password = 'old';
+  const url = await gateway(({ headers }, forward) => {
+    const isRight = headers.authorization === `Basic ${btoa(`:${password}`)}`;
+    delete headers.authorization;
+    return isRight ? forward() : { status: 401 };
+  });
+  writeFileSync(passwordFile, password);
+  const [caller, watch] = [open(url, { passwordFile }), open(url, { passwordFile }).records.watchKey(name)];
+  await watch.next();
+  password = 'new';
+  await assert.rejects(caller.records.get(name), /refuses the password/);
+  writeFileSync(passwordFile, password);
+  await Promise.all([1, 2, 3].map(() => caller.records.get(name)));
+  await client.records.put(name, 'a');
+  assert.equal((await watch.next()).value.record.text, 'a');
 });

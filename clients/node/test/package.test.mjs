@@ -1,13 +1,21 @@
 // The installed package, and the examples of docs/node.md.
 import assert from 'node:assert/strict';
-import { cpSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
-import { PACKAGE, folder, run, server, start, test, until } from './servers.mjs';
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { build } from 'esbuild';
+import { PACKAGE, folder, install, run, server, start, test, until } from './servers.mjs';
 
 const read = file => readFileSync(`${PACKAGE}/${file}`, 'utf8');
 const examples = Object.fromEntries(
   [...read('../../docs/node.md').matchAll(/```[jt]s\n\/\/ (\S+)\n(.*?)```/gs)].map(match => match.slice(1)),
 );
 const env = { CLAVIGER_URL: server.url };
+const DATABASE = `export async function transaction(work: (sql: { query(text: string): Promise<void> }) => Promise<void>) {
+  console.log('BEGIN');
+  await work({ query: async text => console.log(text) });
+  console.log('COMMIT');
+}`;
+let installed;
+const project = () => (installed ??= install());
 
 test('the licence is that of the project, and the lock file names no registry', () => {
   assert.equal(read('LICENSE'), read('../../LICENSE'));
@@ -15,12 +23,9 @@ test('the licence is that of the project, and the lock file names no registry', 
 });
 
 test('a tarball installs outside the checkout, for require, import and strict TypeScript', async () => {
-  const [source, cwd] = [folder(), folder()];
-  for (const file of ['src', 'package.json', 'tsconfig.json', '.gitignore'])
-    cpSync(`${PACKAGE}/${file}`, `${source}/${file}`, { recursive: true });
-  symlinkSync(`${PACKAGE}/node_modules`, `${source}/node_modules`);
-  await run('npm', ['pack', '--offline', '--pack-destination', cwd], { cwd: source });
-  await run('npm', ['install', '--offline', '--no-audit', '--prefix', cwd, ...readdirSync(cwd)], { cwd });
+  const cwd = await project();
+  const { scripts } = JSON.parse(readFileSync(`${cwd}/node_modules/claviger/package.json`));
+  assert.doesNotMatch(Object.keys(scripts).join(), /prepare|install/);
   assert.deepEqual(
     readdirSync(`${cwd}/node_modules`).filter(each => !each.startsWith('.')),
     ['claviger'],
@@ -36,11 +41,13 @@ test('a tarball installs outside the checkout, for require, import and strict Ty
   const expected = {
     lock: /^paying with token \d+$/,
     kinds: /^working on gpu0$/m,
+    transaction: /^BEGIN\nUPDATE .*\nCOMMIT$/,
     once: /^migrating, attempt 1$/m,
     watch: /^config\/mode quiet$/,
   };
   const files = Object.keys(expected).map(name => `${name}.mts`);
   for (const file of files) writeFileSync(`${cwd}/${file}`, examples[file]);
+  writeFileSync(`${cwd}/database.mts`, DATABASE);
   await node(
     `${PACKAGE}/node_modules/.bin/tsc`,
     '--strict',
@@ -54,17 +61,72 @@ test('a tarball installs outside the checkout, for require, import and strict Ty
   for (const [name, output] of Object.entries(expected)) assert.match(await node(`${name}.mjs`), output);
 });
 
-test('the recipe for node-cron runs each time once on two instances, and goes on with one', async () => {
+test('bundles run without the package, and their errors keep their names and their classes', async ({ name }) => {
+  const [cwd, target] = [await project(), folder()];
+  writeFileSync(`${cwd}/required.cjs`, "exports.Busy = require('claviger').LockBusyError;");
+  const contents = `import * as claviger from 'claviger';
+    import { Busy } from './required.cjs';
+    const client = claviger.connect(), name = '${name}';
+    process.on('warning', ({ message }) => console.log(/waits for itself/.test(message)));
+    for (const [key, kind] of Object.entries(claviger))
+      if (key.endsWith('Error') && (new kind('').name !== key || kind.name !== key)) console.log(key, 'is renamed');
+    client.withLock(name, () => client.acquire(name, { timeoutMs: 1 }))
+      .catch(error => console.log(error.name, error instanceof Busy, error.stack.split(':')[0]));`;
+  for (const [format, minify] of ['esm', 'cjs'].flatMap(each => [
+    [each, false],
+    [each, true],
+  ])) {
+    const outfile = `${target}/bundle.${format[0] === 'e' ? 'mjs' : 'cjs'}`;
+    await build({ stdin: { contents, resolveDir: cwd }, bundle: true, platform: 'node', format, minify, outfile });
+    assert.equal(
+      await run(process.execPath, [outfile], { cwd: target, env }),
+      'true\nLockBusyError true LockBusyError',
+    );
+  }
+});
+
+test('the guide names the oldest node-cron that tells the next time of a schedule', async () => {
+  const [, oldest] = /node-cron (\d+\.\d+) or newer/.exec(read('../../docs/node.md'));
+  const { version } = JSON.parse(read('node_modules/node-cron-oldest/package.json'));
+  assert.equal(version, `${oldest}.0`);
+  // Runs each schedule in virtual time, over the ends of a week, a month and daylight saving.
+  const code = `import { mock } from 'node:test';
+    const { default: cron } = await import(process.argv[1]);
+    const settle = () => new Promise(setImmediate);
+    for (const [schedule, timezone, ...times] of [
+      ['0 3 * * *', 'UTC', '03-30T03:00', '03-31T03:00', '04-01T03:00'],
+      ['30 8 * * 1-5', 'UTC', '03-05T08:30', '03-06T08:30', '03-09T08:30'],
+      ['0 3 * * *', 'Europe/Paris', '03-28T02:00', '03-29T01:00', '03-30T01:00'],
+      ['0 3 * * 0', 'America/New_York', '10-25T07:00', '11-01T08:00', '11-08T08:00'],
+    ]) {
+      const dates = times.map(time => Date.parse('2026-' + time + 'Z')), seen = [];
+      mock.timers.enable({ apis: ['Date', 'setTimeout'], now: dates[0] - 1000 });
+      const task = cron.schedule(schedule, ({ date }) => seen.push(+date, +task.getNextRun()), { timezone });
+      for (const date of dates.slice(0, -1))
+        for (const step of [date - Date.now(), 5, 5]) await settle(mock.timers.tick(Math.max(0, step)));
+      console.log(String(seen) === String([dates[0], dates[1], dates[1], dates[2]]) ? 'right' : 'wrong');
+      task.destroy();
+      mock.timers.reset();
+    }`;
+  const verdicts = name => run(process.execPath, ['--input-type=module', '-e', code, name]);
+  for (const name of ['node-cron', 'node-cron-oldest']) assert.match(await verdicts(name), /^(right\s?){4}$/, name);
+  assert.match(await verdicts('node-cron-too-old'), /wrong/);
+});
+
+test('the recipe runs each time once on two versions of node-cron, goes on with one, and ends at INT and TERM', async () => {
   const code = examples['scheduler.mjs'].replace("'0 3 * * *'", "'* * * * * *'");
-  const instances = [1, 2].map(() => start(process.execPath, ['--input-type=module', '-e', code], env));
+  const instances = ["'node-cron'", "'node-cron-oldest'"].map(name =>
+    start(process.execPath, ['--input-type=module', '-e', code.replace("'node-cron'", name)], env),
+  );
   const keys = (word, ...children) =>
     children.flatMap(({ output }) => output.match(new RegExp(`(?<=^${word} )\\S+`, 'gm')) ?? []);
   await until(() => keys('skipped', ...instances).length >= 2);
-  for (const instance of instances) {
+  for (const [index, instance] of instances.entries()) {
     const before = keys('reporting', ...instances).length;
     await until(() => keys('reporting', ...instances).length > before);
-    instance.kill('SIGTERM');
+    instance.kill(['SIGINT', 'SIGTERM'][index]);
     assert.equal((await instance.ended)[0], 0, instance.output);
+    assert.doesNotMatch(instance.output, /ClavigerWarning/);
   }
   const ran = keys('reporting', ...instances);
   assert.deepEqual(ran, [...new Set(ran)]);

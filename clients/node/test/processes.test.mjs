@@ -1,6 +1,6 @@
 // Behaviour that needs a process of its own: its exit, its clocks and its limits.
 import assert from 'node:assert/strict';
-import { server, start, test, until } from './servers.mjs';
+import { folder, server, start, test, until } from './servers.mjs';
 
 function program(name, code, { first = '', env } = {}) {
   const text = `${first}
@@ -83,4 +83,62 @@ test('L6 more waiters than files keep their order, and starve no holder', async 
     await Promise.all([...waiting, ...leases.map(lease => lease.release())]);
     assert.deepEqual(order, numbers);`;
   assert.equal(await outputOf(program(name, code)), '');
+});
+
+test('synchronous steps of less than half the ttl cost no lock, and a long block costs no call', async ({ name }) => {
+  const first = `const block = ms => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+    async function steps(lease, pause) {
+      for (let step = 0; step < 3; step++) {
+        block(2400);
+        await new Promise(pause);
+        lease.check();
+      }
+    }`;
+  const programs = [
+    'await client.withLock(name, lease => steps(lease, setImmediate), { ttlMs: 6000 });',
+    'await client.withLock(name, lease => steps(lease, setTimeout), { ttlMs: 6000 });',
+    "await client.once(name, 'v1', { ttlMs: 6000 }).run(({ lease }) => steps(lease, setImmediate));",
+    `const lease = client.tryAcquire(name);
+     block(5500);
+     await (await lease).release();`,
+    `const released = (await client.acquire(name)).release();
+     block(5500);
+     await released;`,
+  ].map((code, index) => program(`${name}/${index}`, code, { first, env: { CLAVIGER_CONNECT_TIMEOUT: '60s' } }));
+  for (const child of programs) assert.equal(await outputOf(child), '');
+});
+
+test('a busy thread pool delays no connection to localhost', async ({ name }) => {
+  // The pool's only thread waits for a writer that never comes.
+  const code = `const { execFileSync } = await import('node:child_process');
+    execFileSync('mkfifo', [process.env.PIPE]);
+    (await import('node:fs')).open(process.env.PIPE, 'r', assert.fail);
+    await client.withLock(name, () => console.log('held'));`;
+  const env = { UV_THREADPOOL_SIZE: '1', PIPE: `${folder()}/pipe`, CLAVIGER_URL: `http://localhost:${server.port}` };
+  const child = program(name, code, { env });
+  await until(() => child.output);
+  child.kill('SIGKILL');
+  assert.equal(child.output, 'held\n');
+});
+
+test('a connection that was idle for long is not used, also after a suspension', async ({ gateway, name }) => {
+  const ports = [];
+  const url = await gateway((request, forward) => (ports.push(request.socket.remotePort), forward()));
+  const first = 'let slept = 0; const real = Date.now; Date.now = () => real() + slept;';
+  const code = 'await client.records.get(name); slept = 55_000; await client.records.get(name);';
+  await outputOf(program(name, code, { first, env: { CLAVIGER_URL: url } }));
+  assert.notEqual(ports[0], ports.at(-1));
+});
+
+test('connect without its settings only warns, and each call looks again', async ({ name }) => {
+  const code = `const { connect } = await import('claviger');
+    await assert.rejects(client.withLock(name, assert.fail), /set CLAVIGER_URL/);
+    await assert.rejects(client.watch(name).next(), /set CLAVIGER_URL/);
+    process.env.CLAVIGER_URL = '${server.url}';
+    await client.withLock(name, () => {});
+    const mounted = connect(undefined, { passwordFile: '${folder()}/secret' });
+    await assert.rejects(mounted.once(name, 'v1').run(assert.fail), /cannot be read/);
+    await mounted.close();`;
+  const output = await outputOf(program(name, code, { env: { CLAVIGER_URL: '' } }));
+  assert.match(output, /Warning: no server is named.*Warning: passwordFile names a file/s);
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { randomInt, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import http from 'node:http';
 import { tmpdir } from 'node:os';
 import { createInterface } from 'node:readline';
@@ -39,6 +39,7 @@ process.on('exit', () => {
 export const stopAll = () => children.forEach(child => child.kill('SIGKILL'));
 export const folder = () => mkdtempSync(`${work}/`);
 export const warned = (name, pattern) => until(() => warnings.some(each => each.includes(name) && pattern.test(each)));
+export const warningsOf = name => warnings.filter(each => each.includes(name));
 export const aborted = signal => signal.aborted || once(signal, 'abort');
 export const command = (...words) => run(PROGRAM, words);
 
@@ -54,11 +55,23 @@ export async function run(program, words, options = {}) {
 }
 
 /** Starts a program, and collects what it prints in `output`. */
-export function start(program, words, env = {}) {
-  const child = Object.assign(spawn(program, words, { cwd: PACKAGE, env: { ...process.env, ...env } }), { output: '' });
+export function start(program, words, env = {}, cwd = PACKAGE) {
+  const child = Object.assign(spawn(program, words, { cwd, env: { ...process.env, ...env } }), { output: '' });
   for (const stream of [child.stdout, child.stderr]) stream.on('data', data => (child.output += data));
   children.push(child);
   return Object.assign(child, { ended: once(child, 'close') });
+}
+
+/** Packs the package, installs it into a new project as the guide says, and returns that project. */
+export async function install(...others) {
+  const [source, cwd] = [folder(), folder()];
+  for (const file of ['src', 'package.json', 'tsconfig.json', '.gitignore'])
+    cpSync(`${PACKAGE}/${file}`, `${source}/${file}`, { recursive: true });
+  symlinkSync(`${PACKAGE}/node_modules`, `${source}/node_modules`);
+  await run('npm', ['pack', '--offline', '--pack-destination', cwd], { cwd: source });
+  const words = [others.length ? '--prefer-offline' : '--offline', '--no-audit', '--ignore-scripts', '--prefix', cwd];
+  await run('npm', ['install', ...words, ...readdirSync(cwd), ...others], { cwd });
+  return cwd;
 }
 
 /** Returns the first true result of a function. */
@@ -134,8 +147,8 @@ export const server = await serve();
 await connect(server.url, { connectTimeoutMs: LIMIT }).withLock('warm-up', () => {});
 
 /** Declares a test with a client, a name of its own, and ways to open what ends with it. */
-export function test(title, body) {
-  it(title, { timeout: 3 * LIMIT }, t => {
+export function test(title, body, timeout = 3 * LIMIT) {
+  it(title, { timeout }, t => {
     latest = { title, began: process.uptime() };
 
     function open(url = server.url, options = {}) {
@@ -151,11 +164,11 @@ export function test(title, body) {
       return Object.assign((method, ...words) => drive(method, port, ...words), { url: `http://127.0.0.1:${port}` });
     }
 
-    /** Returns the URL of a reverse proxy. `handle(request, forward)` returns `{ status, body, headers }`. */
+    /** Returns the URL of a reverse proxy. `handle(request, forward, response)` returns `{ status, body, headers }`. */
     async function gateway(handle) {
       const listener = http.createServer(async (request, response) => {
         try {
-          const { status, body, headers } = await handle(request, () => forward(request));
+          const { status, body, headers } = await handle(request, () => forward(request), response);
           response.writeHead(status, headers).end(body);
         } catch {
           response.writeHead(502).end();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { server, test, warned } from './servers.mjs';
+import { server, test, until, warned } from './servers.mjs';
 
 const next = async watch => (await watch.next()).value;
 
@@ -10,9 +10,12 @@ test('W1 a snapshot comes first, and then each change of a record', async ({ cli
   for (const watch of [below, exact])
     assert.deepEqual(await next(watch), { type: 'snapshot', records: [await records.get(key)] });
   const version = await records.put(`${key}/b`, Uint8Array.of(255), { ttlMs: 50 });
-  assert.deepEqual(await next(below), {
+  const put = await next(below);
+  const { timeLeftMs } = put.record;
+  assert(timeLeftMs >= 0 && timeLeftMs <= 50, String(timeLeftMs));
+  assert.deepEqual(put, {
     type: 'put',
-    record: { key: `${key}/b`, version, value: Buffer.of(255), text: '\ufffd' },
+    record: { key: `${key}/b`, version, value: Buffer.of(255), text: '\ufffd', timeLeftMs },
   });
   assert.deepEqual(await next(below), { type: 'removed', key: `${key}/b`, expired: true });
   await records.delete(key);
@@ -89,4 +92,72 @@ test('W3 a watch outlasts an outage with a warning, but not a refusal', async ({
   assert.equal((await changed).record.text, 'a');
   status = 401;
   await assert.rejects(next(watch), { name: 'AccessDeniedError' });
+});
+
+test('records and changes have all fields, also in JSON', async ({ client, client: { records }, name }) => {
+  const json = value => JSON.parse(JSON.stringify(value));
+  const version = String(await records.put(name, 'ä'));
+  const record = { key: name, version, text: 'ä', valueBase64: 'w6Q=' };
+  assert.deepEqual(json([await records.get(name), await records.list(name)]), [record, [record]]);
+  assert.deepEqual(json(await next(records.watch(name))), { type: 'snapshot', records: [record] });
+  await records.put(name, 'b', { ifVersion: version });
+  const watch = client.watch(name);
+  await next(watch);
+  const token = await client.withLock(name, lease => String(lease.token), { actor: 'import' });
+  const holder = { name, token, permits: 1, label: 'the test', actor: 'import' };
+  assert.deepEqual(json(await next(watch)), { type: 'granted', holder });
+  const { heldMs, ...ended } = json(await next(watch));
+  assert.deepEqual([ended, typeof heldMs], [{ type: 'ended', holder, cause: 'released', free: true }, 'number']);
+});
+
+test('W8 a watch is current from its snapshot on, except from a failure until it has caught up', async ({
+  client,
+  open,
+  gateway,
+  name,
+}) => {
+  let status;
+  const url = await gateway((_, forward) => (status ? { status } : forward()));
+  const watch = open(url).records.watch(name);
+  assert.equal(watch.isCurrent, false);
+  await next(watch);
+  assert.deepEqual([watch.isCurrent, watch.isPartial], [true, false]);
+  status = 502;
+  const changed = next(watch);
+  await until(() => !watch.isCurrent);
+  for (const value of 'ab') await client.records.put(name, value);
+  status = undefined;
+  assert.deepEqual([(await changed).record.text, watch.isCurrent], ['a', false]);
+  assert.deepEqual([(await next(watch)).record.text, watch.isCurrent], ['b', true]);
+  await watch.return();
+  assert.equal(watch.isCurrent, false);
+});
+
+test('W7 a watch waits for a busy server, also for its first snapshot, but not for an absent one', async ({
+  open,
+  gateway,
+  name,
+}) => {
+  const faults = ['overloaded', 'broken', 'overloaded', 'broken'];
+  const url = await gateway(async (_, forward, response) => {
+    const fault = faults.shift();
+    if (fault === 'broken') return new Promise(() => response.writeHead(200).write('{', () => response.destroy()));
+    if (fault) return { status: 503, body: '{"code":"overloaded"}' };
+    const answer = await forward();
+    return { ...answer, body: JSON.stringify({ ...JSON.parse(answer.body), partial: true }) };
+  });
+  const watch = open(url, { connectTimeoutMs: 1 }).records.watch(name);
+  assert.deepEqual([await next(watch), watch.isPartial], [{ type: 'snapshot', records: [] }, true]);
+  const absent = open(await gateway(() => ({ status: 502 })), { connectTimeoutMs: 1 });
+  await assert.rejects(next(absent.watch(name)), { name: 'UnavailableError' });
+});
+
+test('a watch warns when it outgrows a snapshot', async ({ client: { records }, name }) => {
+  const watch = records.watch(name);
+  await next(watch);
+  for (let each = 0; each < 11; each++) {
+    await records.put(`${name}/${each}`, Buffer.alloc(384 << 10), { ttlMs: 600_000 });
+    await next(watch);
+  }
+  await warned(name, /has grown beyond/);
 });

@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { LIMIT, aborted, server, test, warned, warningsOf } from './servers.mjs';
+
+test('a running job takes locks, items and jobs during a shutdown, however short its time', async ({ open, name }) => {
+  for (const timeoutMs of [LIMIT, 0]) {
+    const client = open();
+    let closed;
+    const { text } = await client.once(name, `v${timeoutMs}`, { attempts: 1 }).run(async () => {
+      await client.withLock(`${name}/row`, async lease => {
+        closed = client.close({ timeoutMs });
+        if (timeoutMs === 0) await closed;
+        lease.check();
+      });
+      await client.pool(`${name}/pool`, ['a']).withItem(guard => client.records.put(name, 'a', { guard }));
+      return (await client.once(`${name}/step`, `v${timeoutMs}`).run(() => 'done')).text;
+    });
+    assert.equal(text, 'done');
+    await closed;
+    assert.equal(warningsOf(name).length, timeoutMs ? 0 : 1);
+    await assert.rejects(client.withLock(name, assert.fail), /closed/);
+  }
+  await warned(name, /the job ".*" still runs/);
+});
+
+test('holders finish during a shutdown, also while they wait for another lock', async ({ client, open, name }) => {
+  const other = await open().acquire(`${name}/inner`);
+  const lease = await client.acquire(`${name}/lease`);
+  const work = client.withLock(name, async guard => {
+    await client.withLock(other.name, () => client.records.put(name, 'a', { guard }));
+    return guard.signal.aborted;
+  });
+  await server.has(other.name, 'waiters', 1);
+  const closed = client.close({ timeoutMs: LIMIT });
+  await other.release();
+  assert.equal(await work, false);
+  await client.withLock(name, () => client.records.put(name, 'b', { guard: lease }));
+  await lease.release();
+  await closed;
+  assert.deepEqual(warningsOf(name), []);
+});
+
+test('a shutdown withdraws stand-bys at once, and the other waiters after the work', async ({ client, open, name }) => {
+  const other = await open().acquire(name);
+  const [standBy, waiter] = [client.oncePer(name, 'month').run(assert.fail), client.withLock(name, assert.fail)].map(
+    each => assert.rejects(each, /closed/),
+  );
+  await server.has(name, 'waiters', 2);
+  const lease = await client.acquire(`${name}/work`);
+  await client.once(`${name}/running`, 'v1').run(async () => {
+    void client.close({ timeoutMs: LIMIT });
+    await server.has(name, 'waiters', 1);
+  });
+  await standBy;
+  await assert.rejects(client.once(`${name}/new`, 'v1').run(assert.fail), /closed/);
+  await lease.release();
+  await waiter;
+  await server.has(name, 'waiters', 0);
+  await other.release();
+  assert.deepEqual(await open().records.list(`.claviger/once/${name}/new/`), []);
+});
+
+test('after the time of a shutdown, only work that was told to stop has failed', async ({ open, name }) => {
+  const [deaf, told, owner] = [open(), open(), open()];
+  const finished = deaf.withLock(name, async guard => {
+    guard.check();
+    await deaf.close({ timeoutMs: 0 });
+    await deaf.records.put(name, 'a', { guard });
+    return 'paid';
+  });
+  assert.equal(await finished, 'paid');
+  await warned(name, /the work under the lock ".*" still runs/);
+  const stopped = told.withLock(name, ({ signal }) => (void told.close({ timeoutMs: 1 }), aborted(signal)));
+  await assert.rejects(stopped, { name: 'LockLostError', message: /told to stop: the client was closed/ });
+  const lease = await owner.acquire(name);
+  await owner.close({ timeoutMs: 0 });
+  await warned(name, /the lease of ".*" is not released/);
+  await lease.release();
+});
+
+test('a lease that outlasts its client ends with its ttl', async ({ client, name }) => {
+  await client.acquire(name, { ttlMs: 2000 });
+  await client.close({ timeoutMs: 0 });
+  await server.has(name, 'holders', 0);
+});
