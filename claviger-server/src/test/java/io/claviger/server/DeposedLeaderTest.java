@@ -2,12 +2,19 @@ package io.claviger.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.engine.LockMachine;
 import io.claviger.server.sequencer.OutageSequencer;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -31,5 +38,52 @@ class DeposedLeaderTest {
                         .isEqualTo(503);
             }
         }
+    }
+
+    @Test
+    void L21_aCallThatStillWaitsWhenTheListenersCloseGets503() throws Exception {
+        ServerConfig config = ServerConfig.builder()
+                .textPort(ServerConfig.OFF)
+                .grpcPort(ServerConfig.OFF)
+                .httpPort(0)
+                .build();
+        Semaphore queries = new Semaphore(0);
+        Map<String, CompletableFuture<HttpResponse<String>>> calls = new TreeMap<>();
+        HttpClient client = HttpClient.newHttpClient();
+        try (ClavigerServer server =
+                ClavigerServer.start(config, loop -> new ForwardingSequencer(new OutageSequencer(() -> "deposed")) {
+                    @Override
+                    public <T> CompletionStage<T> query(Function<LockMachine, T> question) {
+                        queries.release();
+                        return new CompletableFuture<>();
+                    }
+                })) {
+            for (String call : List.of(
+                    "GET /metrics",
+                    "GET /health/ready",
+                    "GET /health/serving",
+                    "GET /api/v1/locks",
+                    "GET /api/v1/lock?name=a",
+                    "GET /api/v1/records",
+                    "GET /api/v1/record?key=k",
+                    "GET /api/v1/changes?of=records&prefix=k",
+                    "GET /api/v1/requests/" + "1".repeat(32),
+                    "POST /api/v1/requests/" + "2".repeat(32) + "/renew",
+                    "DELETE /api/v1/requests/" + "3".repeat(32))) {
+                String[] parts = call.split(" ", 2);
+                HttpRequest request = HttpRequest.newBuilder(
+                                URI.create("http://" + server.fronts().get(0).text() + parts[1]))
+                        .method(parts[0], HttpRequest.BodyPublishers.noBody())
+                        .build();
+                queries.drainPermits();
+                CompletableFuture<HttpResponse<String>> answer =
+                        client.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+                calls.put(call, answer.whenComplete((early, failure) -> queries.release()));
+                queries.acquire();
+            }
+        }
+        calls.forEach((call, answer) -> assertThat(answer.join().statusCode())
+                .as("%s: %s", call, answer.join().body())
+                .isEqualTo(503));
     }
 }

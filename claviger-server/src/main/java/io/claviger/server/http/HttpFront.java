@@ -72,6 +72,7 @@ public final class HttpFront implements Front {
     private final LockRequests requests;
     private final CompletableFuture<Web> web = new CompletableFuture<>();
     private volatile @Nullable InetSocketAddress address;
+    private volatile boolean isClosing;
 
     /** The way to the leader, if this is the standby front of a node. */
     private volatile @Nullable LeaderRoute leader;
@@ -174,7 +175,7 @@ public final class HttpFront implements Front {
         Routes routes = table();
         Javalin app = Javalin.create(javalin -> configure(javalin, routes, threads));
         Server server = app.jettyServer().server();
-        server.setErrorHandler(new PlainErrors(routes));
+        server.setErrorHandler(new PlainErrors(routes, () -> isClosing));
         GracefulHandler requests = new GracefulHandler();
         server.insertHandler(requests);
         server.insertHandler(threads);
@@ -196,7 +197,8 @@ public final class HttpFront implements Front {
         // The answers are JSON already. By default, Javalin looks for Jackson.
         javalin.jsonMapper(new JsonMapper() {});
         javalin.jetty.threadPool = threads.pool();
-        javalin.jetty.modifyServletContextHandler(context -> context.setErrorHandler(new PlainErrors(routes)));
+        javalin.jetty.modifyServletContextHandler(
+                context -> context.setErrorHandler(new PlainErrors(routes, () -> isClosing)));
         new RequestFilter(routes, guard, config.security().trustedProxies()).register(javalin.routes);
         javalin.routes.before(this::refuseWithoutLeader);
         new UnreadAnswers(guard.backlog()).register(javalin.routes);
@@ -291,6 +293,7 @@ public final class HttpFront implements Front {
         if (address == null) {
             return;
         }
+        isClosing = true;
         requests.close();
         try {
             web.join().connector().close();

@@ -5,19 +5,28 @@ import io.claviger.server.http.route.Refusal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 
-/** Writes the answers to requests that Jetty itself rejects, such as invalid HTTP, without internal details. */
-record PlainErrors(Routes routes) implements Request.Handler {
+/**
+ * Writes the answers to requests that Jetty itself rejects or aborts, such as invalid HTTP, without internal details.
+ *
+ * @param isClosing returns whether the front closes, as when its node no longer leads
+ */
+record PlainErrors(Routes routes, BooleanSupplier isClosing) implements Request.Handler {
     private static final int INVALID_ARGUMENT = 3;
     private static final int UNAVAILABLE = 14;
 
     @Override
     public boolean handle(Request request, Response response, Callback callback) {
+        if (response.getStatus() == HttpStatus.INTERNAL_SERVER_ERROR_500 && isClosing.getAsBoolean()) {
+            // Jetty aborts the calls that still wait when it stops. Clients try another node only after a 503.
+            response.setStatus(HttpStatus.SERVICE_UNAVAILABLE_503);
+        }
         int status = response.getStatus();
         int code = status < 500 ? INVALID_ARGUMENT : UNAVAILABLE;
         Answer answer = Answer.status(status, code, HttpStatus.getMessage(status));
