@@ -5,7 +5,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads data that {@link ByteWriter} wrote, and does not trust the bytes. Each method throws a
@@ -13,7 +15,12 @@ import java.util.function.Supplier;
  * memory is allocated.
  */
 public final class ByteReader {
-    private final ByteBuffer buffer;
+    private ByteBuffer buffer;
+
+    /** The parts after {@link #buffer}; null if there never were any. */
+    private @Nullable Queue<ByteBuffer> parts;
+
+    private long bytesInParts;
 
     /** Creates a reader for an array. */
     public ByteReader(byte[] bytes) {
@@ -25,9 +32,16 @@ public final class ByteReader {
         this.buffer = buffer;
     }
 
+    /** Creates a reader for consecutive parts. It removes each one that it reaches, so that its memory is freed. */
+    ByteReader(Queue<ByteBuffer> parts) {
+        this(ByteBuffer.allocate(0));
+        this.parts = parts;
+        this.bytesInParts = parts.stream().mapToLong(ByteBuffer::remaining).sum();
+    }
+
     /** Returns the number of bytes that are left. */
     public int remaining() {
-        return buffer.remaining();
+        return (int) Math.min(Integer.MAX_VALUE, buffer.remaining() + bytesInParts);
     }
 
     /** Reads one byte, as a number from 0 to 255. */
@@ -68,8 +82,8 @@ public final class ByteReader {
      */
     public int readCount() {
         long count = readNumber();
-        if (count < 0 || count > buffer.remaining()) {
-            throw new CorruptDataException("a count of " + count + " with " + buffer.remaining() + " bytes left");
+        if (count < 0 || count > remaining()) {
+            throw new CorruptDataException("a count of " + count + " with " + remaining() + " bytes left");
         }
         return (int) count;
     }
@@ -105,6 +119,7 @@ public final class ByteReader {
         if (length == 0) {
             return "";
         }
+        need(length);
         byte[] bytes = new byte[length];
         buffer.get(bytes);
         try {
@@ -160,13 +175,25 @@ public final class ByteReader {
 
     private void need(int length) {
         if (buffer.remaining() < length) {
-            throw cut(length);
+            refill(length);
         }
     }
 
     /** A method of its own, so that {@link #need} is short enough for Java's first compiler to inline it. */
-    private CorruptDataException cut(int length) {
-        return new CorruptDataException("cut at position " + buffer.position() + ": " + length + " bytes expected, "
-                + buffer.remaining() + " left");
+    private void refill(int length) {
+        if (parts == null || remaining() < length) {
+            throw new CorruptDataException("cut at position " + buffer.position() + ": " + length + " bytes expected, "
+                    + remaining() + " left");
+        }
+        while (buffer.remaining() < length) {
+            ByteBuffer next = parts.remove();
+            bytesInParts -= next.remaining();
+            buffer = buffer.hasRemaining()
+                    ? ByteBuffer.allocate(buffer.remaining() + next.remaining())
+                            .put(buffer)
+                            .put(next)
+                            .flip()
+                    : next;
+        }
     }
 }

@@ -1,11 +1,13 @@
 package io.claviger.engine;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -464,7 +466,15 @@ public final class LockMachine {
      * @param progress runs before each session, claim and record. It may throw to abandon the engine
      */
     public static LockMachine restore(ByteBuffer snapshot, long hashSeed, Runnable progress) {
-        return new LockMachine(SnapshotReader.read(snapshot, hashSeed, progress));
+        return restore(new ArrayDeque<>(List.of(snapshot.duplicate())), hashSeed, progress);
+    }
+
+    /**
+     * Creates an engine like the other method, from the consecutive parts of a snapshot. Removes each part from the queue when
+     * it is read, so that the memory never holds the whole snapshot beside the whole engine.
+     */
+    public static LockMachine restore(Queue<ByteBuffer> parts, long hashSeed, Runnable progress) {
+        return new LockMachine(SnapshotReader.read(parts, hashSeed, progress));
     }
 
     /**

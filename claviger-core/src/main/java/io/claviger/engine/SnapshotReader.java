@@ -2,8 +2,10 @@ package io.claviger.engine;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
 import java.util.zip.CRC32C;
 
 /**
@@ -24,8 +26,10 @@ final class SnapshotReader {
         this.state = state;
     }
 
-    static MachineState read(ByteBuffer bytes, long hashSeed, Runnable progress) {
-        ByteReader in = new ByteReader(bytes.duplicate());
+    /** Reads the consecutive parts of a snapshot, and removes them from the queue on the way. */
+    static MachineState read(Queue<ByteBuffer> parts, long hashSeed, Runnable progress) {
+        boolean isIntact = isIntact(parts);
+        ByteReader in = new ByteReader(parts);
         if (in.readNumber() != SnapshotWriter.MAGIC) {
             throw new CorruptDataException("not a snapshot of the engine");
         }
@@ -35,7 +39,7 @@ final class SnapshotReader {
                     "snapshot of format version " + level + ", but this version of Claviger knows only "
                             + LockMachine.LEVEL + ". Use the version that wrote it, or a newer one.");
         }
-        checkChecksum(bytes);
+        requireIntact(isIntact);
         long lastIndex = in.readNumber();
         check(isNumber(lastIndex), "last index", lastIndex);
         long lastToken = in.readNumber();
@@ -59,12 +63,27 @@ final class SnapshotReader {
     }
 
     static void checkChecksum(ByteBuffer bytes) {
-        int end = bytes.limit() - SnapshotWriter.CHECKSUM_BYTES;
-        CRC32C checksum = new CRC32C();
-        if (end >= bytes.position()) {
-            checksum.update(bytes.duplicate().limit(end));
+        requireIntact(isIntact(List.of(bytes)));
+    }
+
+    private static boolean isIntact(Collection<ByteBuffer> parts) {
+        long contentLeft = parts.stream().mapToLong(ByteBuffer::remaining).sum() - SnapshotWriter.CHECKSUM_BYTES;
+        if (contentLeft < 0) {
+            return false;
         }
-        if (end < bytes.position() || bytes.getInt(end) != (int) checksum.getValue()) {
+        CRC32C checksum = new CRC32C();
+        ByteBuffer expected = ByteBuffer.allocate(SnapshotWriter.CHECKSUM_BYTES);
+        for (ByteBuffer part : parts) {
+            int length = (int) Math.min(contentLeft, part.remaining());
+            checksum.update(part.slice(part.position(), length));
+            expected.put(part.slice(part.position() + length, part.remaining() - length));
+            contentLeft -= length;
+        }
+        return expected.getInt(0) == (int) checksum.getValue();
+    }
+
+    private static void requireIntact(boolean isIntact) {
+        if (!isIntact) {
             throw new CorruptDataException("the snapshot's checksum does not match: it was cut or changed");
         }
     }
