@@ -26,6 +26,9 @@ public final class LeaderRoute {
     /** How long clients wait for the cluster to have a leader. */
     private static final long ELECTION_NANOS = 3_000_000_000L;
 
+    /** How long a failure of TLS counts, unless a call succeeds. A node that is not ready may get no further call. */
+    private static final long REFUSAL_NANOS = 30_000_000_000L;
+
     private static final long RETRY_MILLIS = 50;
     private static final long PROBE_MILLIS = 500;
     private static final int LEAST_CONNECT_MILLIS = 2_000;
@@ -39,8 +42,9 @@ public final class LeaderRoute {
      * A new connection to the leader. It has no handler of its own yet, and reads only on demand.
      *
      * @param isToSelf whether this node is the leader
+     * @param works hears whether the leader has answered a call, or TLS has failed
      */
-    public record Opened(Channel channel, String key, boolean isToSelf) {}
+    public record Opened(Channel channel, String key, boolean isToSelf, Consumer<Boolean> works) {}
 
     /** The time in which this node has one role. */
     static final class Period {
@@ -52,9 +56,16 @@ public final class LeaderRoute {
         private final long sinceNanos = System.nanoTime();
         private final AtomicBoolean isProbing = new AtomicBoolean();
         private volatile boolean isUnreachable;
+        private volatile long refusalEndNanos = sinceNanos;
 
         Period(Role role) {
             this.role = role;
+        }
+
+        private void noteCall(boolean works) {
+            if (role instanceof Role.Following) {
+                refusalEndNanos = works ? sinceNanos : System.nanoTime() + REFUSAL_NANOS;
+            }
         }
     }
 
@@ -84,9 +95,13 @@ public final class LeaderRoute {
         }
     }
 
-    /** Returns whether another node leads, and its port cannot be reached. This is kept up to date without clients. */
+    /**
+     * Returns whether another node leads, and its port cannot be reached, or has lately refused the TLS of this node. Only the
+     * former is kept up to date without clients.
+     */
     public boolean isBroken() {
-        return current.isUnreachable;
+        Period period = current;
+        return period.isUnreachable || System.nanoTime() - period.refusalEndNanos < 0;
     }
 
     /** Returns whether clients get to a leader. */
@@ -131,7 +146,8 @@ public final class LeaderRoute {
             private void open(Period period, Target target, Runnable again) {
                 connect(period, target, loop, local, again, opened -> {
                     opened.pipeline().remove(Passing.class);
-                    result.complete(Optional.of(new Opened(opened, target.key(), period.role instanceof Role.Leading)));
+                    result.complete(Optional.of(
+                            new Opened(opened, target.key(), period.role instanceof Role.Leading, period::noteCall)));
                 });
             }
 

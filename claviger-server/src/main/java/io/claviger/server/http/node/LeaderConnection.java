@@ -128,6 +128,7 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
                 && call.awaitsAnswer()
                 && message instanceof HttpObject part
                 && part.decoderResult().isSuccess()) {
+            leader.works().accept(true);
             call.received(part);
         } else {
             ReferenceCountUtil.release(message);
@@ -146,10 +147,13 @@ final class LeaderConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable lost) {
-        if (lost.getCause() instanceof SSLException refused && BAD_TLS.isDue()) {
-            log.warn(
-                    "HTTP calls cannot be forwarded to the leader: {}. Compare the TLS options of the nodes",
-                    refused.getMessage());
+        if (lost.getCause() instanceof SSLException refused) {
+            leader.works().accept(false);
+            if (BAD_TLS.isDue()) {
+                log.warn(
+                        "HTTP calls cannot be forwarded to the leader: {}. Compare the TLS options of the nodes",
+                        refused.getMessage());
+            }
         }
         context.close();
     }

@@ -20,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -88,6 +89,24 @@ class ClientPortTest {
         assertThat(passedOn.getInputStream().readNBytes(RelayedClients.HEADER_BYTES))
                 .isEqualTo(RelayedClients.header(KEY, LOOPBACK));
         return passedOn;
+    }
+
+    @Test
+    void L11_aRouteWhoseTlsFailsIsBroken_untilACallSucceedsOrTheLeaderChanges() {
+        LeaderRoute http = new LeaderRoute(loops, true, Duration.ofMinutes(1));
+        InetSocketAddress address = target(leader).address();
+        http.switchTo(new Role.Following(new Target(address, KEY, true, Optional.empty())));
+        LeaderRoute.Opened opened =
+                http.openForCalls(LOOPBACK, false).toCompletableFuture().join().orElseThrow();
+
+        opened.works().accept(false);
+        assertThat(http.isBroken()).isTrue();
+        opened.works().accept(true);
+        assertThat(http.isBroken()).isFalse();
+
+        opened.works().accept(false);
+        http.switchTo(new Role.Following(new Target(address, "new key", true, Optional.empty())));
+        assertThat(http.isBroken()).isFalse();
     }
 
     @RepeatedTest(20)
