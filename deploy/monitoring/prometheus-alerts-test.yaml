@@ -14,6 +14,7 @@ tests:
       - {series: 'claviger_confirm_seconds_bucket{instance="lock-1", le="1.0"}', values: "0+60x40"}
       - {series: 'claviger_confirm_seconds_bucket{instance="lock-1", le="+Inf"}', values: "0+60x40"}
       - {series: 'claviger_full{instance="lock-1", resource="disk"}', values: "0 0 1 1 0"}
+      - {series: 'claviger_node_disk_full{instance="lock-2", node="b"}', values: "0 0 1 1 0"}
       - {series: 'claviger_full{instance="lock-1", resource="memory"}', values: "0 0 0 0 0"}
       - {series: 'claviger_full{instance="lock-1", resource="share"}', values: "0 1 1 0 0"}
     alert_rule_test:
@@ -30,9 +31,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: lock-1, resource: disk}
             exp_annotations:
-              summary: "lock-1 is full: disk"
+              summary: "lock-1: disk full"
               description: New requests are refused. Holders can renew and release. `claviger status` names the remedy.
       - {alertname: ClavigerFull, eval_time: 4m}
+      - {alertname: ClavigerDiskFull, eval_time: 1m}
+      - alertname: ClavigerDiskFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: lock-2, node: b}
+            exp_annotations:
+              summary: "Node b: disk full"
+              description: Free some space there. While the nodes with space are no majority, the cluster refuses new locks and records.
+      - {alertname: ClavigerDiskFull, eval_time: 4m}
       - {alertname: ClavigerNodeDown, eval_time: 1m}
       - alertname: ClavigerNodeDown
         eval_time: 4m

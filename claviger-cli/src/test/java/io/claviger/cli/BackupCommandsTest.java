@@ -86,4 +86,18 @@ class BackupCommandsTest {
                 .isEmpty();
         assertRefused(claviger("restore", "--now", "--data-dir", folder, backup()), "has data already");
     }
+
+    @Test
+    void L23_theRootOfAnEmptyFileSystemTakesARestore() throws Exception {
+        Path found = Files.writeString(
+                Files.createDirectory(folder.resolve("lost+found")).resolve("#12"), "kept");
+
+        assertThat(claviger("restore", "--now", "--data-dir", folder, backup()).status())
+                .isZero();
+
+        assertThat(found).hasContent("kept");
+        assertThat(claviger("backup", "--data-dir", folder, folder.resolve("again"))
+                        .status())
+                .isZero();
+    }
 }

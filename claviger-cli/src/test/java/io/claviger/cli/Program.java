@@ -159,6 +159,16 @@ final class Program implements AutoCloseable {
         }
     }
 
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Returns the output so far. */
+    @Override
+    public String toString() {
+        return out.toString() + err;
+    }
+
     /** Kills the program if it still runs. */
     @Override
     public void close() {

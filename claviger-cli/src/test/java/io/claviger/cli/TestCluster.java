@@ -91,11 +91,10 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Starts a node with another directory, as a process of its own. */
-    Program startProcess(String name, Path directory) throws IOException {
+    Program startProcess(String name, Path directory, String... javaOptions) throws IOException {
         String all = Stream.of(ALL).map(each -> each + "=" + address(each)).collect(Collectors.joining(","));
-        return Program.java(
+        List<String> command = Program.command(
                 "claviger",
-                Map.of("CLAVIGER_VOLATILE", ""),
                 "serve",
                 "--node=" + name,
                 "--cluster=" + all,
@@ -103,7 +102,11 @@ final class TestCluster implements AutoCloseable {
                 "--text-port=" + ports.get(name),
                 "--grpc-port=off",
                 "--http-port=off",
-                "--ipc-socket=off");
+                "--ipc-socket=off",
+                "--election-timeout=" + electionTimeout.toMillis() + "ms");
+        // After the usual options, so that these replace them.
+        command.addAll(command.indexOf(Main.class.getName()), List.of(javaOptions));
+        return Program.start(Map.of("CLAVIGER_VOLATILE", ""), command);
     }
 
     void stop(String... names) {

@@ -91,7 +91,7 @@ class FullServerTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"MEMORY", "CONNECTIONS"})
     void L9_aClientThatNeedsANewSessionNamesTheCause_andRecovers(Full resource) {
         VirtualClient client = open(RemoteConfig.builder());
         client.refuse(true);
@@ -104,7 +104,7 @@ class FullServerTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"MEMORY", "CONNECTIONS"})
     void L9_soDoesAClientThatConnectsOnFirstUse(Full resource) {
         set(resource, true);
         assertNamesTheCauseAndRecovers(open(RemoteConfig.builder().lazy(true)), resource);
@@ -112,10 +112,26 @@ class FullServerTest {
 
     @Test
     void connectingToAFullServerFailsWithTheCause() {
-        network.fullDisk(true);
+        network.fullMemory(true);
         assertThat(failure(network.unopened(RemoteConfig.builder()).backend.open()))
                 .isInstanceOf(RejectedException.class)
-                .hasMessageContaining("disk is full");
+                .hasMessageContaining("memory");
+    }
+
+    @Test
+    void L9_L20_aNewClientOfAFullDiskDeletesRecords_andIsToldWhyItGetsNothingNew() {
+        result(open(RemoteConfig.builder()).locks.keyValues().putAsync("old", Value.text("v")));
+        set(Full.DISK, true);
+        VirtualClient client = open(RemoteConfig.builder());
+
+        assertThat(result(client.locks.keyValues().deleteAsync("old"))).isTrue();
+        for (CompletableFuture<?> call : List.of(
+                client.locks.lock("a").acquireAsync(), client.locks.keyValues().putAsync("k", Value.text("v")))) {
+            assertThat(failure(call)).isInstanceOf(RejectedException.class).hasMessageContaining(Full.DISK.cause);
+        }
+
+        set(Full.DISK, false);
+        assertThat(result(client.locks.lock("a").acquireAsync()).isValid()).isTrue();
     }
 
     @Test

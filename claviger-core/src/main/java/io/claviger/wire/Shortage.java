@@ -5,8 +5,9 @@ import java.util.Locale;
 
 /** A resource of a server that is full. Protocols carry its {@link #word()}, so that later versions can add others. */
 public enum Shortage {
-    /** The disk of the data directory. */
-    DISK("The server's disk is full: new locks, sessions and records are refused. Free some space."),
+    /** The disk of the data directory; in a cluster, that of the leader or of a node which the majority needs. */
+    DISK("The server's disk is full: new locks and records are refused. Free some space."
+            + " In a cluster, `claviger cluster status` shows the nodes with the state `disk full`."),
     /** The memory for clients. */
     MEMORY(
             "The server's memory is full: new locks and sessions are refused. Release some, or raise the heap with -Xmx."),

@@ -53,6 +53,7 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
             to.println(
                     hasOldLeader
                             ? "The leader runs 0.1.0, which cannot tell whether a node may stop."
+                                    + " Stop one only if each other node leads or follows."
                             : verdict(nodes));
             to.flush();
         }

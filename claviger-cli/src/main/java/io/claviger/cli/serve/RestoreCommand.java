@@ -7,15 +7,10 @@ import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.ShellWords;
 import io.claviger.server.durable.Backup;
+import io.claviger.server.log.FileLog;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.DirectoryNotEmptyException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.stream.Stream;
 
 /** {@code claviger restore}: creates a data directory from a backup. */
 @Command(
@@ -46,7 +41,7 @@ public final class RestoreCommand extends DataCommand {
     @Override
     int run(Path file, Path directory) throws IOException, InterruptedException {
         Backup backup = Backup.read(file);
-        requireUnused(directory);
+        FileLog.requireUnused(directory);
         Duration wait = now ? Duration.ZERO : longest(NEWER_SESSIONS, backup.longestLease());
         if (!wait.isZero()) {
             complain("waiting " + LockWords.age(wait)
@@ -63,20 +58,5 @@ public final class RestoreCommand extends DataCommand {
 
     private static Duration longest(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? other : one;
-    }
-
-    private static void requireUnused(Path directory) throws IOException {
-        if (Files.isDirectory(directory)) {
-            try (Stream<Path> files = Files.list(directory)) {
-                if (files.findAny().isPresent()) {
-                    throw new DirectoryNotEmptyException(directory.toString());
-                }
-            }
-            if (!Files.isWritable(directory)) {
-                throw new AccessDeniedException(directory.toString());
-            }
-        } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
-            throw new NotDirectoryException(directory.toString());
-        }
     }
 }

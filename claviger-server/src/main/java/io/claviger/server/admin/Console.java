@@ -474,6 +474,11 @@ public final class Console {
         return server.cluster().unready();
     }
 
+    /** Returns whether the disk of this node is full. Needs no leader. */
+    public boolean isNodeDiskFull() {
+        return server.cluster().ownFigures().map(node -> node.diskFull()).orElseGet(server.diskFull()::getAsBoolean);
+    }
+
     private synchronized PrometheusPage prometheus() {
         PrometheusPage known = metrics;
         if (known == null) {

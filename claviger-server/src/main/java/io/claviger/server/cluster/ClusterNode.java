@@ -76,8 +76,8 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
     /** Null unless this node leads, and is ready for clients. */
     private volatile @Nullable Sequencer sequencer;
 
-    /** The leader to which this node passes its clients on; empty if there is none. */
-    private volatile String followed = "";
+    /** The leader to which this node passes its clients on; null if there is none. */
+    private volatile RaftLog.@Nullable Tenure followed;
 
     /** Tells a server that it leads or follows. One thread calls the methods. */
     public interface Roles {
@@ -202,7 +202,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             turn(() -> {
                 sequencer = null;
                 state.follow();
-                followed = "";
+                followed = null;
                 roles.follow("");
             });
         }
@@ -264,9 +264,13 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         }
     }
 
-    /** Passes the clients on to a leader, unless it has changed again. */
+    /**
+     * Passes the clients on to a leader, unless it has changed again. In a new term, the same node may be another process,
+     * with another key and other ports.
+     */
     private void follow(String leader) {
-        if (closed || !leader.equals(entries.leader()) || leader.equals(followed)) {
+        RaftLog.Tenure tenure = entries.tenure();
+        if (closed || !leader.equals(tenure.leader()) || tenure.equals(followed)) {
             return;
         }
         try {
@@ -274,7 +278,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
             String addresses = membership.ask(member.address()).ports();
             log.info("Node {} leads the cluster", member.node());
             roles.follow(addresses);
-            followed = leader;
+            followed = tenure;
         } catch (IOException notYet) {
             log.debug("The leader does not answer yet; watch() tries again", notYet);
         }
@@ -292,7 +296,7 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         if (entries.leads()) {
             return sequencer == null ? Optional.of("does not serve yet") : Optional.empty();
         }
-        return followed.equals(entries.leader()) ? roles.problem() : Optional.of("is not connected to the leader");
+        return entries.tenure().equals(followed) ? roles.problem() : Optional.of("is not connected to the leader");
     }
 
     /** Appends an entry that changes nothing. */
@@ -359,14 +363,14 @@ public final class ClusterNode implements Closeable, SharedHistory.Nodes {
         }
         String leader = survey.leader();
         if (leader.isEmpty()) {
-            if (!followed.isEmpty()) {
+            if (followed != null) {
                 // The election may be a planned one. If it fails, the survey warns.
                 if (entries.leader().isEmpty()) {
                     log.info("This node waits for a new leader");
                 } else {
                     log.warn("This node does not hear from the leader");
                 }
-                followed = "";
+                followed = null;
                 roles.follow("");
             }
         } else if (!leader.equals(directory.peer())) {

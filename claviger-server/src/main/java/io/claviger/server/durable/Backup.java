@@ -3,6 +3,7 @@ package io.claviger.server.durable;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.log.FileLog;
+import io.claviger.server.log.ReplicatedLog;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -49,7 +50,9 @@ public final class Backup {
     public static Backup of(Path directory) throws IOException {
         Instant begun = Instant.now();
         try {
-            return of(directory, FileLog.copy(directory, StateCopy::new), begun);
+            return of(directory, FileLog.copy(directory, StateCopy::givingWay), begun);
+        } catch (NoHeapException tooLarge) {
+            throw tooLarge.ofCommand();
         } catch (CorruptDataException | IllegalStateException unreadable) {
             throw new IOException(
                     directory + " is damaged, or is not the data directory itself: " + unreadable.getMessage(),
@@ -87,7 +90,9 @@ public final class Backup {
                 throw new IOException(file + " is not a backup");
             }
             Instant made = Instant.ofEpochMilli(in.getLong());
-            return new Backup(made, LockMachine.restore(in, new SecureRandom().nextLong()));
+            return new Backup(made, LockMachine.restore(in, new SecureRandom().nextLong(), new HeapReserve()::check));
+        } catch (NoHeapException tooLarge) {
+            throw tooLarge.ofCommand();
         } catch (CorruptDataException damaged) {
             throw new IOException(file + " is damaged: " + damaged.getMessage(), damaged);
         }
@@ -156,7 +161,7 @@ public final class Backup {
     /**
      * Creates a data directory with this backup for a new server. Its tokens and versions continue from the wall clock.
      *
-     * @param directory must not exist, or must be empty
+     * @param directory must be unused, see {@link FileLog#requireUnused}
      * @throws IOException if the directory has data, or the wall clock is earlier than this backup
      */
     public void restore(Path directory) throws IOException {
@@ -168,9 +173,30 @@ public final class Backup {
         long start = new CounterFloor(wallMillis).start();
         LockMachine restored = LockMachine.withRecordsOf(machine, start, new SecureRandom().nextLong());
         FileLog.create(directory, log -> {
-            // If the log fails, its first entries fail too.
-            log.start(new LoggedState(failed -> {}));
+            log.start(new Stateless());
             Recovery.begin(log, restored);
         });
+    }
+
+    /** Builds no second state from the entries that are written. */
+    private static final class Stateless implements ReplicatedLog.Replica {
+        @Override
+        public void restore(long index, ByteBuffer snapshot) {}
+
+        @Override
+        public void apply(long index, byte[] entry) {}
+
+        @Override
+        public byte[] stamp(byte[] entry) {
+            return entry;
+        }
+
+        @Override
+        public void diskFull(boolean full) {}
+
+        @Override
+        public void failed(Throwable cause) {
+            // The entries fail too, and report it.
+        }
     }
 }

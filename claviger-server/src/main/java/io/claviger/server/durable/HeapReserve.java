@@ -31,7 +31,7 @@ final class HeapReserve {
      * Checks that the heap still has room for the reserve, which the first call allocates. The task must call this
      * method whenever it has allocated a little.
      *
-     * @throws IllegalStateException if the heap was nearly full at some time since the first call
+     * @throws NoHeapException if the heap was nearly full at some time since the first call
      */
     void check() {
         checkCollections();
@@ -46,7 +46,7 @@ final class HeapReserve {
         for (SoftReference<byte[]> piece : pieces) {
             // Reading a piece also keeps Java from freeing it as unused.
             if (piece.get() == null) {
-                throw noRoom();
+                throw new NoHeapException();
             }
         }
     }
@@ -59,13 +59,8 @@ final class HeapReserve {
         long freeBytes = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
         poorCollections = freeBytes < (long) pieceBytes * PIECES / 2 ? poorCollections + 1 : 0;
         if (poorCollections >= MAX_POOR_COLLECTIONS) {
-            throw noRoom();
+            throw new NoHeapException();
         }
         untilCollection = new WeakReference<>(new Object());
-    }
-
-    private static IllegalStateException noRoom() {
-        return new IllegalStateException(
-                "the heap has no room for a copy of the state now. If this repeats, raise the heap with -Xmx");
     }
 }

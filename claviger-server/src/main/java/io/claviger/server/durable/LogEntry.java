@@ -4,9 +4,11 @@ import io.claviger.engine.ByteReader;
 import io.claviger.engine.Command;
 import io.claviger.engine.CommandCodec;
 import io.claviger.engine.CorruptDataException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Encodes and decodes the entries of the log.
@@ -28,27 +30,55 @@ final class LogEntry {
     private static final int LAST = 2;
     private static final int PART_AT = 2;
 
-    /** The length of one part of a snapshot. */
-    private static final int PART_BYTES = 512 * 1024;
+    /** The length of one part of a snapshot; readers take any. Four fit into the smallest region of the collector. */
+    static final int PART_BYTES = 240 * 1024;
 
     private static final int TIME_AT = 1;
     private static final int HEADER_BYTES = TIME_AT + Long.BYTES;
 
     private LogEntry() {}
 
-    /** Returns the first entries of a log, which contain a snapshot. */
-    static List<byte[]> beginning(byte[] snapshot) {
-        List<byte[]> entries = new ArrayList<>();
-        for (int at = 0; at < snapshot.length; at += PART_BYTES) {
-            int length = Math.min(PART_BYTES, snapshot.length - at);
-            int position = (at == 0 ? FIRST : 0) + (at + length == snapshot.length ? LAST : 0);
-            entries.add(ByteBuffer.allocate(PART_AT + length)
+    /** Cuts the snapshot that is written to it into the first entries of a log. Only {@link #finish} passes the last one on. */
+    static final class Beginning extends OutputStream {
+        private final Consumer<byte[]> log;
+        private final ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
+        private int position = FIRST;
+
+        Beginning(Consumer<byte[]> log) {
+            this.log = log;
+        }
+
+        @Override
+        public void write(int value) {
+            write(new byte[] {(byte) value}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) {
+            for (int done = 0; done < length; ) {
+                if (!part.hasRemaining()) {
+                    passOn();
+                }
+                int more = Math.min(length - done, part.remaining());
+                part.put(bytes, offset + done, more);
+                done += more;
+            }
+        }
+
+        void finish() {
+            position |= LAST;
+            passOn();
+        }
+
+        private void passOn() {
+            log.accept(ByteBuffer.allocate(PART_AT + part.position())
                     .put((byte) BEGINNING)
                     .put((byte) position)
-                    .put(snapshot, at, length)
+                    .put(part.flip())
                     .array());
+            part.clear();
+            position = 0;
         }
-        return entries;
     }
 
     /** Returns an entry with commands that {@link CommandCodec#encode} wrote. Its machine time is not set yet. */

@@ -4,8 +4,10 @@ import io.claviger.engine.ChangeLog;
 import io.claviger.engine.LockMachine;
 import io.claviger.server.log.ReplicatedLog;
 import io.claviger.server.security.MemoryPlan;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +20,12 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
     private final Consumer<Throwable> halt;
     private final MemoryPlan memory;
     private volatile @Nullable ReplicatedSequencer leading;
-    private volatile boolean diskFull;
+    private volatile boolean hasHadState;
+
+    /** Orders the reports about the disk. Not this object's monitor, which is held while a snapshot is loaded. */
+    private final Object diskLock = new Object();
+
+    private boolean diskFull;
 
     /**
      * Creates an empty state.
@@ -50,8 +57,10 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
 
     /** From now on, the sequencer applies the entries, which are all its own. */
     synchronized void leadBy(ReplicatedSequencer sequencer) {
-        leading = sequencer;
-        sequencer.diskFull(diskFull);
+        synchronized (diskLock) {
+            leading = sequencer;
+            sequencer.diskFull(diskFull);
+        }
     }
 
     /** From now on, this class applies the entries again. <b>Blocks</b> until the sequencer has stopped. */
@@ -64,20 +73,34 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
     }
 
     /**
-     * Returns a snapshot of the state after the entries so far. <b>Blocks</b>, and no command is applied meanwhile.
+     * Writes a snapshot of the state after the entries so far. <b>Blocks</b>, and no command is applied meanwhile.
      *
      * @throws RuntimeException if the state is empty or inconsistent
      */
-    public synchronized byte[] snapshot() {
+    @Override
+    public synchronized void writeTo(OutputStream out) throws IOException {
         ReplicatedSequencer sequencer = leading;
-        return sequencer == null
-                ? checkedSnapshot(Objects.requireNonNull(machine(), "the state is empty"))
-                : sequencer.inspect(LoggedState::checkedSnapshot);
+        if (sequencer == null) {
+            super.writeTo(out);
+            return;
+        }
+        Optional<IOException> failure = sequencer.inspect(machine -> {
+            try {
+                machine.checkInvariants();
+                writeSnapshot(machine, out);
+                return Optional.empty();
+            } catch (IOException unwritable) {
+                return Optional.of(unwritable);
+            }
+        });
+        if (failure.isPresent()) {
+            throw failure.get();
+        }
     }
 
-    private static byte[] checkedSnapshot(LockMachine machine) {
-        machine.checkInvariants();
-        return machine.snapshot();
+    /** Returns whether the log has had a complete beginning. Never blocks. */
+    public boolean hasBegun() {
+        return hasHadState;
     }
 
     @Override
@@ -108,23 +131,26 @@ public final class LoggedState extends StateCopy implements ReplicatedLog.Replic
     private void keepChanges() {
         LockMachine machine = machine();
         if (machine != null) {
+            hasHadState = true;
             machine.keepChanges(ChangeLog.MAX_CHANGES, memory.changes());
         }
     }
 
     @Override
     public void diskFull(boolean full) {
-        diskFull = full;
-        ReplicatedSequencer sequencer = leading;
-        if (sequencer != null) {
-            sequencer.diskFull(full);
+        synchronized (diskLock) {
+            diskFull = full;
+            ReplicatedSequencer sequencer = leading;
+            if (sequencer != null) {
+                sequencer.diskFull(full);
+            }
         }
     }
 
     @Override
     public void failed(Throwable cause) {
         // Without a state, the server is still starting, and reports the failure itself.
-        if (machine() != null) {
+        if (hasHadState) {
             halt.accept(cause);
         }
     }

@@ -12,6 +12,9 @@ import io.claviger.server.security.MemoryPlan;
 import io.claviger.spi.TimeSource;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -134,15 +137,23 @@ public final class Recovery {
      * @throws IOException if the data cannot be read, or the log cannot be written
      */
     public static void begin(ReplicatedLog log, ClusterDirectory directory) throws IOException {
-        StateCopy before = new StateCopy();
-        if (directory.hasDataOfOneServer()) {
-            directory.readDataOfOneServer(before);
+        if (!directory.hasDataOfOneServer()) {
+            begin(log, newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS));
+            return;
         }
-        begin(
-                log,
-                before.isEmpty()
-                        ? newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS)
-                        : Objects.requireNonNull(before.machine()));
+        // The log builds the state anew. The way through a file frees the heap of the former one first.
+        try (SeekableByteChannel file = directory.openScratchFile()) {
+            copyDataOfOneServer(directory, Channels.newOutputStream(file));
+            begin(log, Channels.newInputStream(file.position(0))::transferTo);
+        }
+    }
+
+    private static void copyDataOfOneServer(ClusterDirectory directory, OutputStream out) throws IOException {
+        StateCopy before = new StateCopy();
+        directory.readDataOfOneServer(before);
+        LockMachine machine = before.machine();
+        StateCopy.writeSnapshot(
+                machine == null ? newMachine(System.currentTimeMillis(), MemoryPlan.OF_PROCESS) : machine, out);
     }
 
     private static LockMachine newMachine(long wallMillis, MemoryPlan memory) throws IOException {
@@ -152,10 +163,15 @@ public final class Recovery {
 
     /** Writes the first entries of a new log, which contain the state. <b>Blocks</b> until they are durable. */
     static void begin(ReplicatedLog log, LockMachine machine) throws IOException {
+        begin(log, out -> StateCopy.writeSnapshot(machine, out));
+    }
+
+    private static void begin(ReplicatedLog log, FileLog.Snapshot state) throws IOException {
+        LogEntry.Beginning entries = new LogEntry.Beginning(
+                entry -> log.append(entry).toCompletableFuture().join());
         try {
-            for (byte[] entry : LogEntry.beginning(machine.snapshot())) {
-                log.append(entry).toCompletableFuture().join();
-            }
+            state.writeTo(entries);
+            entries.finish();
         } catch (CompletionException failed) {
             throw new IOException("the log cannot be written: " + failed.getCause(), failed);
         }

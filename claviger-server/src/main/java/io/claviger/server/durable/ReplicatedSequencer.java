@@ -16,8 +16,11 @@ import io.claviger.server.sequencer.Sequencer;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -44,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * written, the clock is not read, so a disk that stalls does not end a lease (see {@link MachineClock}).
  *
  * <p><b>Rejections.</b> If the disk is full, or too many commands wait for it, commands that store something new are
- * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases and ends of sessions are always accepted.
+ * rejected with {@link Rejection#NO_STORAGE}. Renewals, releases, deletions and ends of sessions are always accepted.
  * A retry of a command that has taken effect gets its reply from the state instead (S8, K4).
  * {@link WaitingCommands} limits the memory of the waiting commands.
  */
@@ -82,6 +85,9 @@ public final class ReplicatedSequencer implements Sequencer {
     private final MemoryReport memory = new MemoryReport();
     private final WaitingCommands waiting;
     private final ArrayDeque<Batch> underWay = new ArrayDeque<>();
+    /** The queries that wait for the log to confirm that this server still leads. */
+    private final Set<CompletableFuture<?>> queries = Collections.newSetFromMap(new IdentityHashMap<>());
+
     private Batch next = new Batch();
 
     private boolean flushScheduled;
@@ -149,7 +155,7 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     /**
-     * Stops applying commands, because another server may lead now. Fails the commands without an answer. Afterwards,
+     * Stops applying commands, because another server may lead now. Fails what has no answer yet. Afterwards,
      * the caller may use the state. <b>Blocks</b> until the event loop has done this.
      */
     void resign() {
@@ -218,7 +224,9 @@ public final class ReplicatedSequencer implements Sequencer {
         }
         int bytes = CommandBytes.of(command);
         boolean stores = storesSomethingNew(command);
-        if ((diskFull && stores) || (!waiting.hasRoomFor(bytes) && (stores || bytes > WaitingCommands.LONG_BYTES))) {
+        // A full disk still takes sessions, because a deletion needs one.
+        boolean yields = stores || command instanceof Command.OpenSession || bytes > WaitingCommands.LONG_BYTES;
+        if ((diskFull && stores) || (yields && !waiting.hasRoomFor(bytes))) {
             refuse(command, Rejection.NO_STORAGE, reply);
             return;
         }
@@ -252,7 +260,6 @@ public final class ReplicatedSequencer implements Sequencer {
 
     private static boolean storesSomethingNew(Command command) {
         return command instanceof Command.Acquire
-                || command instanceof Command.OpenSession
                 || command instanceof Command.PutRecord
                 || command instanceof Command.HandOff;
     }
@@ -324,13 +331,20 @@ public final class ReplicatedSequencer implements Sequencer {
         }
     }
 
-    /** Fails the commands without an answer. Their outcome is unknown, and they are not repeated. */
+    /** Fails the commands and queries without an answer. The outcome of the commands is unknown, and they are not repeated. */
     private void failUnanswered(Throwable failure) {
         closed = true;
         underWay.add(next);
         next = new Batch();
         for (Batch batch = underWay.poll(); batch != null; batch = underWay.poll()) {
             batch.items().forEach(item -> item.reply().completeExceptionally(failure));
+        }
+        List<CompletableFuture<?>> unanswered = List.copyOf(queries);
+        queries.clear();
+        unanswered.forEach(query -> query.completeExceptionally(notLeading(failure)));
+        if (timer != null) {
+            // It would keep this state in memory beside a snapshot that replaces it.
+            timer.cancel();
         }
     }
 
@@ -455,20 +469,26 @@ public final class ReplicatedSequencer implements Sequencer {
                         answer.completeExceptionally(new RejectedExecutionException("the server is closing"));
                         return;
                     }
-                    entries.readBarrier().whenComplete((current, failure) -> {
-                        if (failure == null) {
-                            run(() -> answer(question, answer), answer);
-                        } else {
-                            answer.completeExceptionally(
-                                    new RejectedExecutionException("this server may no longer be the leader", failure));
-                        }
-                    });
+                    queries.add(answer);
+                    entries.readBarrier()
+                            .whenComplete((current, failure) -> run(() -> answer(question, answer, failure), answer));
                 },
                 answer);
         return answer;
     }
 
-    private <T> void answer(Function<LockMachine, T> question, CompletableFuture<T> answer) {
+    private static RejectedExecutionException notLeading(Throwable cause) {
+        return new RejectedExecutionException("this server may no longer be the leader", cause);
+    }
+
+    @SuppressWarnings("CollectionUndefinedEquality") // The set compares identities.
+    private <T> void answer(
+            Function<LockMachine, T> question, CompletableFuture<T> answer, @Nullable Throwable failure) {
+        queries.remove(answer);
+        if (failure != null) {
+            answer.completeExceptionally(notLeading(failure));
+            return;
+        }
         if (closed) {
             // After this server has resigned, another thread uses the state.
             answer.completeExceptionally(new RejectedExecutionException("the server is closing"));

@@ -12,8 +12,10 @@ import java.nio.channels.WritableByteChannel;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
+import java.util.ArrayDeque;
 import java.util.HexFormat;
 import java.util.Objects;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** Rebuilds the state of the engine from the log, for a server that starts, or for a snapshot. */
@@ -21,15 +23,16 @@ public class StateCopy implements FileLog.Copy {
     /** Only digests of the same version are comparable. It must change with the bytes of {@link LockMachine#snapshot}. */
     public static final String DIGEST_VERSION = "sha256-" + LockMachine.LEVEL;
 
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    /** The collector keeps much longer arrays in regions of their own, and wastes the rest of each. */
+    private static final int PIECE_BYTES = 32 << 10;
 
     private final long hashSeed = new SecureRandom().nextLong();
 
     /** Runs whenever the copy has grown a little, and may throw. */
     private final Runnable progress;
 
-    /** The first entries of the log, which contain a snapshot. Outside the heap, which may have room for one copy only. */
-    private ByteBuffer beginning = NOTHING;
+    /** The first entries of the log, which contain a snapshot. The engine takes their place piece by piece. */
+    private final Queue<ByteBuffer> beginning = new ArrayDeque<>();
 
     private @Nullable LockMachine machine;
 
@@ -43,8 +46,8 @@ public class StateCopy implements FileLog.Copy {
     }
 
     /**
-     * Returns an empty copy that gives way to the rest of the process: if the heap runs short, its methods throw an
-     * {@link IllegalStateException}, and the caller must drop it.
+     * Returns an empty copy that gives way to the rest of the process: if the heap runs short, its methods throw a
+     * {@link NoHeapException}, and the caller must drop it.
      */
     public static StateCopy givingWay() {
         return new StateCopy(new HeapReserve()::check);
@@ -64,7 +67,15 @@ public class StateCopy implements FileLog.Copy {
 
     @Override
     public void restore(long index, ByteBuffer snapshot) {
+        // The heap may have no room for both states.
+        machine = null;
+        beginning.clear();
         machine = LockMachine.restore(snapshot, hashSeed, progress);
+    }
+
+    /** Returns whether an entry is a part of the beginning of a log, but not its last one. */
+    public static boolean leavesBeginningOpen(byte[] entry) {
+        return LogEntry.isBeginning(entry) && !LogEntry.isLastPart(entry);
     }
 
     @Override
@@ -72,12 +83,11 @@ public class StateCopy implements FileLog.Copy {
         if (LogEntry.isBeginning(entry)) {
             if (LogEntry.isFirstPart(entry)) {
                 // An earlier attempt to write the beginning may have been interrupted.
-                beginning = NOTHING;
+                beginning.clear();
             }
             addToBeginning(LogEntry.part(entry));
             if (LogEntry.isLastPart(entry)) {
-                machine = LockMachine.restore(beginning.flip(), hashSeed, progress);
-                beginning = NOTHING;
+                machine = LockMachine.restore(beginning, hashSeed, progress);
             }
             return;
         }
@@ -148,11 +158,11 @@ public class StateCopy implements FileLog.Copy {
     }
 
     private void addToBeginning(ByteBuffer part) {
-        int length = part.remaining();
-        if (beginning.remaining() < length) {
-            int needed = Math.max(2 * beginning.capacity(), beginning.position() + length);
-            beginning = ByteBuffer.allocateDirect(needed).put(beginning.flip());
+        while (part.hasRemaining()) {
+            progress.run();
+            byte[] piece = new byte[Math.min(PIECE_BYTES, part.remaining())];
+            part.get(piece);
+            beginning.add(ByteBuffer.wrap(piece));
         }
-        beginning.put(part);
     }
 }

@@ -3,7 +3,9 @@ package io.claviger.server.log;
 import io.claviger.server.log.ReplicatedLog.State;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
@@ -103,6 +105,17 @@ public final class ClusterDirectory implements Closeable {
     /** Reads the data of a single server. */
     public void readDataOfOneServer(State target) throws IOException {
         FileLog.read(disk, directory, target);
+    }
+
+    /** Opens an empty file beside the log of the cluster. It is deleted when it is closed, or the process ends. */
+    public SeekableByteChannel openScratchFile() throws IOException {
+        return disk.open(
+                directory.resolve(LOG).resolve("scratch"),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
     }
 
     /** Deletes the data of a single server, because the cluster has it now. */

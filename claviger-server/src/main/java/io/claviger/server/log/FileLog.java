@@ -3,9 +3,11 @@ package io.claviger.server.log;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import java.nio.file.LinkOption;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
@@ -40,8 +42,8 @@ public final class FileLog implements ReplicatedLog {
     /** The length of a segment: 8 MiB. */
     static final int SEGMENT_BYTES = 8 << 20;
 
-    /** How often {@link #copy} reads a directory. */
-    private static final int ATTEMPTS = 5;
+    /** The directory that ext4 and other file systems keep in their root. Only the administrator may read it. */
+    static final String LOST_AND_FOUND = "lost+found";
 
     static final String LOG = "log";
     static final String SNAPSHOT = "snapshot";
@@ -90,21 +92,37 @@ public final class FileLog implements ReplicatedLog {
     /**
      * Creates a data directory with a log. No server accepts the directory before it is complete.
      *
-     * @param directory must be empty or missing
+     * @param directory must be unused, see {@link #requireUnused}
      * @throws java.nio.file.FileSystemException if the directory is not empty, or cannot be written
      */
     public static void create(Path directory, Filling filling) throws IOException {
         Disk disk = new LocalDisk();
+        requireUnused(directory);
         disk.createDirectory(directory);
-        if (!disk.list(directory).isEmpty()) {
-            throw new DirectoryNotEmptyException(directory.toString());
-        }
         DirectoryFormat.beginRestore(disk, directory);
         try (FileLog log = new FileLog(disk, directory, SEGMENT_BYTES, LogThreads.create(), true)) {
             filling.fill(log);
         }
         LocalDisk.giveTo(Files.getOwner(directory), directory);
         DirectoryFormat.complete(disk, directory);
+    }
+
+    /**
+     * Checks that a directory is missing, empty, or the root of an empty file system.
+     *
+     * @throws java.nio.file.FileSystemException if it is not, or cannot be written
+     */
+    public static void requireUnused(Path directory) throws IOException {
+        if (Files.isDirectory(directory)) {
+            if (!new LocalDisk().list(directory).stream().allMatch(LOST_AND_FOUND::equals)) {
+                throw new DirectoryNotEmptyException(directory.toString());
+            }
+            if (!Files.isWritable(directory)) {
+                throw new AccessDeniedException(directory.toString());
+            }
+        } else if (Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+            throw new NotDirectoryException(directory.toString());
+        }
     }
 
     FileLog(Disk disk, Path directory, int segmentBytes, LogThreads threads) throws IOException {
@@ -132,33 +150,17 @@ public final class FileLog implements ReplicatedLog {
         }
     }
 
-    private static void read(Path directory, State target) throws IOException {
-        Disk readOnly = LocalDisk.withoutDeleting();
-        if (!readOnly.list(directory).contains(LOG)) {
-            throw new IOException(directory + " is not a data directory of a server");
-        }
-        DirectoryFormat.check(readOnly, directory, LOG);
-        read(readOnly, directory, target);
-    }
-
     /**
      * Reads the state from a data directory, even while a server uses it. Begins again if that disturbs the reading.
      *
      * @param empty creates an empty state for each attempt
      */
     public static <T extends State> T copy(Path directory, Supplier<T> empty) throws IOException {
-        for (int attempt = 1; ; attempt++) {
+        return LogView.read(directory, files -> {
             T copy = empty.get();
-            try {
-                read(directory, copy);
-                return copy;
-            } catch (NoSuchFileException | DamagedLogException unsure) {
-                // A server may have replaced the file by a snapshot meanwhile, or may be writing to it.
-                if (attempt == ATTEMPTS) {
-                    throw unsure;
-                }
-            }
-        }
+            files.replay(copy);
+            return copy;
+        });
     }
 
     static void read(Disk readOnly, Path directory, State target) throws IOException {

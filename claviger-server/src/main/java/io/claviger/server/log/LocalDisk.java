@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -54,8 +55,12 @@ class LocalDisk implements Disk {
 
     /** Changes the owner of all files in a directory, for an administrator who prepares it for another user. */
     static void giveTo(UserPrincipal owner, Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.toList()) {
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file :
+                    files.filter(each -> !each.endsWith(FileLog.LOST_AND_FOUND)).toList()) {
+                if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
+                    giveTo(owner, file);
+                }
                 if (!Files.getOwner(file).equals(owner)) {
                     Files.setOwner(file, owner);
                 }

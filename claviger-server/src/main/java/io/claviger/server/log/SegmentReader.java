@@ -59,11 +59,11 @@ final class SegmentReader {
      *
      * @param firstIndex the index of the first entry of this segment
      * @param after the index of the last entry that the state already contains
-     * @param growing whether a server may be writing to this segment now
+     * @param isBeingWritten whether a server was writing the bytes after the last intact block
      * @return the index of the last entry of this segment
      */
-    long replay(long firstIndex, long after, State target, boolean growing) throws DamagedLogException {
-        requireIntact(isZero(end, bytes.length) || (growing && isTorn()), end);
+    long replay(long firstIndex, long after, State target, boolean isBeingWritten) throws DamagedLogException {
+        requireIntact(isBeingWritten || !hasRest(), end);
         long index = firstIndex - 1;
         for (Block block : blocks) {
             requireIntact(block.firstIndex() == index + 1, block.begin());
@@ -75,6 +75,15 @@ final class SegmentReader {
             }
         }
         return index;
+    }
+
+    /** Returns whether there are bytes after the last intact block. */
+    boolean hasRest() {
+        return !isZero(end, bytes.length);
+    }
+
+    boolean hasMoreBlocksThan(SegmentReader earlier) {
+        return end > earlier.end;
     }
 
     /** Returns a durable entry and those after it. A server may be writing to the end of this segment now. */
@@ -98,7 +107,7 @@ final class SegmentReader {
         if (!blocks.isEmpty() && blocks.get(blocks.size() - 1).entries().isEmpty()) {
             throw new DamagedLogException(file, lastBegin, "the segment after it is missing");
         }
-        if (!isZero(end, bytes.length)) {
+        if (hasRest()) {
             requireIntact(isTorn(), end);
             log.warn("{}: dropped an incomplete block at byte {}. It was never confirmed.", file, end);
             Arrays.fill(bytes, end, bytes.length, (byte) 0);
@@ -120,7 +129,7 @@ final class SegmentReader {
      * that case at least one of its sectors is missing. No other block can follow, because the next block is written
      * only after the fsync.
      */
-    private boolean isTorn() {
+    boolean isTorn() {
         int tornEnd = format.endOfBlock(bytes, end);
         if (tornEnd > end) {
             return hasZeroSector(end, tornEnd) && isZero(tornEnd, bytes.length);

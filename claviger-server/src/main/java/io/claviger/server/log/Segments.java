@@ -109,7 +109,14 @@ final class Segments {
             if (next != index + 1) {
                 throw missing(index + 1);
             }
-            index = read(next).replay(next, after, target, growing && next == firstIndices.last());
+            SegmentReader segment = read(next);
+            // A server can overtake the reader, which then finds whole blocks after a gap. Unlike damage, that gap
+            // closes.
+            boolean isBeingWritten = growing
+                    && next == firstIndices.last()
+                    && segment.hasRest()
+                    && (segment.isTorn() || read(next).hasMoreBlocksThan(segment));
+            index = segment.replay(next, after, target, isBeingWritten);
         }
         return index;
     }

@@ -59,7 +59,7 @@ public final class SnapshotTask implements Runnable {
             if (isLong && System.nanoTime() - nextNanos >= 0) {
                 store();
             }
-        } catch (IOException | RuntimeException | OutOfMemoryError failed) {
+        } catch (IOException | RuntimeException | Error failed) {
             nextNanos = System.nanoTime() + RETRY_NANOS;
             if (entries.leads()) {
                 log.warn("Cannot store a snapshot. The log grows until the next attempt, in 60 s", failed);

@@ -36,6 +36,7 @@ public final class Observers {
                 // A failure of one observer must not keep notices from the others.
                 log.error("An observer failed", broken);
             } catch (OutOfMemoryError full) {
+                // The memory for buffers, which is outside the heap. Unlike a full heap, that does not end the process.
                 log.error("An observer failed for lack of memory: {}", full.getMessage());
             }
         }

@@ -70,7 +70,7 @@ public interface Sequencer extends AutoCloseable {
      */
     void subscribe(long session, Consumer<Event.Notice> observer);
 
-    /** Returns whether new data is rejected because the disk is full. */
+    /** Returns whether new data is rejected because the disk is full, or that of a node which the majority needs. */
     default boolean isDiskFull() {
         return false;
     }

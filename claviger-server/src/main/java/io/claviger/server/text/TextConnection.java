@@ -331,6 +331,7 @@ final class TextConnection extends ChannelInboundHandlerAdapter {
 
     private void failed(Throwable cause) {
         if (cause instanceof OutOfMemoryError) {
+            // The memory for buffers is outside the heap. Unlike a full heap, a lack of it does not end the process.
             // Many connections may fail like this at once, so no stack trace is logged.
             drop("there is no memory for it");
             return;

@@ -25,8 +25,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +49,8 @@ class NodeSurveyE2eTest {
         final ClusterNode server;
         final ClusterControl control;
         volatile Optional<String> problem = Optional.empty();
+        volatile String ports = "first";
+        volatile Consumer<String> follows = leader -> {};
 
         Node(Path folder, String name) throws IOException {
             ClusterConfig config = new ClusterConfig(name, members, Optional.empty(), Duration.ofSeconds(5));
@@ -55,7 +59,7 @@ class NodeSurveyE2eTest {
                     folder.resolve(name),
                     disk::open,
                     peer -> new NodePort(new Member(peer, config.address()), null, config.electionTimeout()),
-                    () -> "",
+                    () -> ports,
                     Duration.ofSeconds(5),
                     loop,
                     new History(),
@@ -79,7 +83,9 @@ class NodeSurveyE2eTest {
         public void lead(Sequencer sequencer, ClusterControl unused) {}
 
         @Override
-        public void follow(String leader) {}
+        public void follow(String leader) {
+            follows.accept(leader);
+        }
 
         @Override
         public Optional<InetSocketAddress> front(String name) {
@@ -161,5 +167,46 @@ class NodeSurveyE2eTest {
                 .contains("role=\"none\"} 1.0", "claviger_node_ready{node=\"c\"} 0.0");
         b.disk.repair();
         await(() -> c.control.unready().isEmpty());
+    }
+
+    @Test
+    void L11_aFollowerAsksForThePortsInEachTerm_evenIfItHasMissedTheElections(@TempDir Path folder) throws Exception {
+        for (String name : List.of("a", "b", "c")) {
+            members.put(name, new ServerAddress("127.0.0.1", FreePorts.next()));
+        }
+        Node a = new Node(folder, "a");
+        Node b = new Node(folder, "b");
+        Node c = new Node(folder, "c");
+        await(() -> a.states().equals(List.of("leads", "follows", "follows")));
+        CompletableFuture<Void> paused = new CompletableFuture<>();
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        List<String> followed = new CopyOnWriteArrayList<>();
+        b.ports = "former";
+        c.follows = leader -> {
+            followed.add(leader);
+            if (leader.equals("former")) {
+                paused.complete(null);
+                resumed.join();
+            }
+        };
+        try {
+            lead(a, b);
+            paused.get();
+            b.ports = "new";
+            lead(b, a);
+            lead(a, b);
+            await(() -> c.server.log().tenure().equals(b.server.log().tenure()));
+            assertThat(c.control.unready()).isPresent();
+        } finally {
+            resumed.complete(null);
+        }
+
+        await(() -> c.control.unready().isEmpty());
+        assertThat(followed).endsWith("new");
+    }
+
+    private static void lead(Node from, Node to) throws Exception {
+        await(() -> from.server.log().passLeadershipTo(to.server.log().port().self())
+                && to.server.log().leads());
     }
 }

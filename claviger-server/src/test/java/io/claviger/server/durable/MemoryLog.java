@@ -1,5 +1,6 @@
 package io.claviger.server.durable;
 
+import io.claviger.engine.LockMachine;
 import io.claviger.server.log.ReplicatedLog;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +19,9 @@ final class MemoryLog implements ReplicatedLog {
 
     /** Whether entries become durable at once. */
     boolean fast = true;
+
+    /** What reads wait for. */
+    CompletableFuture<Void> barrier = CompletableFuture.completedFuture(null);
 
     Replica replica() {
         if (replica == null) {
@@ -67,10 +71,25 @@ final class MemoryLog implements ReplicatedLog {
     }
 
     @Override
+    public CompletionStage<Void> readBarrier() {
+        return barrier;
+    }
+
+    @Override
     public void close() {}
 
     @Override
     public boolean isShared() {
         return shared;
+    }
+
+    /** Returns the first entries of a log that begins with a state. */
+    static List<byte[]> beginning(LockMachine machine) {
+        List<byte[]> entries = new ArrayList<>();
+        LogEntry.Beginning beginning = new LogEntry.Beginning(entries::add);
+        byte[] snapshot = machine.snapshot();
+        beginning.write(snapshot, 0, snapshot.length);
+        beginning.finish();
+        return entries;
     }
 }

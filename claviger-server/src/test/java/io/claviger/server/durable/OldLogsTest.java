@@ -66,7 +66,7 @@ class OldLogsTest {
 
     /** Writes a log of this version: {@code OldLogsTest FILE}. */
     public static void main(String[] args) throws Exception {
-        List<byte[]> entries = new ArrayList<>(LogEntry.beginning(new LockMachine(1_000, 1).snapshot()));
+        List<byte[]> entries = new ArrayList<>(MemoryLog.beginning(new LockMachine(1_000, 1)));
         Random random = new Random(1);
         for (int i = 0; i < ENTRIES; i++) {
             List<byte[]> commands = new ArrayList<>();

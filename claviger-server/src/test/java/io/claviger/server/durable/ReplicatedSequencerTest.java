@@ -1,6 +1,7 @@
 package io.claviger.server.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
@@ -21,8 +22,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the sequencer of a durable server in virtual time. */
 class ReplicatedSequencerTest {
@@ -202,5 +206,49 @@ class ReplicatedSequencerTest {
         assertThat(answer(put)).isEqualTo(new Event.Rejected(1, Rejection.SEQUENCE_FORGOTTEN));
         answer(new Command.EndSession(Origin.unnumbered(1)));
         assertThat(answer(put)).isEqualTo(new Event.Rejected(1, Rejection.UNKNOWN_SESSION));
+    }
+
+    @Test
+    void L20_aFullDiskTakesANewSessionThatDeletesARecord() {
+        answer(new Command.PutRecord(Origin.unnumbered(1), "k", Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty()));
+        log.replica().diskFull(true);
+
+        answer(new Command.OpenSession(2, SessionKind.TIMED, TTL, key(2), "cleaner"));
+
+        assertThat(answer(new Command.DeleteRecord(Origin.unnumbered(2), "k", Command.ANY_VERSION, Optional.empty())))
+                .isInstanceOf(Event.RecordDeleted.class);
+    }
+
+    @Test
+    void L21_aQueryThatWaitsForTheOtherNodesFailsAsSoonAsTheLeaderResigns() {
+        log.barrier = new CompletableFuture<>();
+        CompletableFuture<Integer> read =
+                sequencer.query(LockMachine::sessionCount).toCompletableFuture();
+        assertThat(read).isNotDone();
+
+        ((LoggedState) log.replica()).follow();
+
+        assertThat(read).isCompletedExceptionally();
+        assertThatThrownBy(read::join).hasCauseInstanceOf(RejectedExecutionException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0, 1})
+    void aBeginningHasNoEmptyPart_andMarksOnlyItsFirstAndItsLast(int beyondTwoParts) {
+        List<byte[]> entries = new ArrayList<>();
+        LogEntry.Beginning beginning = new LogEntry.Beginning(entries::add);
+        int length = 2 * LogEntry.PART_BYTES + beyondTwoParts;
+
+        beginning.write(new byte[length], 0, length);
+        assertThat(entries).as("parts leave before the end").isNotEmpty().noneMatch(LogEntry::isLastPart);
+        beginning.finish();
+
+        assertThat(entries).hasSize(beyondTwoParts > 0 ? 3 : 2);
+        assertThat(entries.stream()
+                        .mapToInt(entry -> LogEntry.part(entry).remaining())
+                        .sum())
+                .isEqualTo(length);
+        assertThat(entries).filteredOn(LogEntry::isFirstPart).containsExactly(entries.get(0));
+        assertThat(entries).filteredOn(LogEntry::isLastPart).containsExactly(entries.get(entries.size() - 1));
     }
 }

@@ -42,8 +42,7 @@ class StateDigestTest {
     void replayRestartAndASnapshotOfAnotherNodeGiveTheSameDigest(long seed) throws IOException {
         Random random = new Random(seed);
         StateCopy replaying = new StateCopy();
-        replaying.apply(
-                1, LogEntry.beginning(new LockMachine(1_000, 1).snapshot()).get(0));
+        replaying.apply(1, MemoryLog.beginning(new LockMachine(1_000, 1)).get(0));
         StateCopy restarting = restarted(replaying, 1);
         StateCopy loading = restarted(replaying, 1);
         for (int index = 2; index < ENTRIES; index++) {

@@ -19,10 +19,15 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -100,6 +105,46 @@ class FullServerTest {
             assertThat(get("/metrics").body())
                     .contains("claviger_full{resource=\"share\"} 1", "claviger_full{resource=\"memory\"} 0");
         }
+    }
+
+    @Test
+    void L20_aRecordIsDeletedOnAFullDisk_onEveryRoute() throws Exception {
+        HttpClient client = HttpClient.newHttpClient();
+        for (String key : List.of("plain", "If-Match", "Idempotency-Key", "native")) {
+            assertThat(client.send(record(key).PUT(BodyPublishers.noBody()).build(), BodyHandlers.discarding())
+                            .statusCode())
+                    .isEqualTo(204);
+        }
+        server.fill(Shortage.DISK);
+
+        for (HttpRequest.Builder call : List.of(
+                record("plain"),
+                record("If-Match").header("If-Match", "*"),
+                record("Idempotency-Key").header("Idempotency-Key", "once"))) {
+            assertThat(client.send(call.DELETE().build(), BodyHandlers.discarding())
+                            .statusCode())
+                    .isEqualTo(204);
+        }
+        try (TestConnection session = TestConnection.open(server.text(), 0)) {
+            assertThat(session.apply(
+                            new Command.DeleteRecord(Origin.NONE, "native", Command.ANY_VERSION, Optional.empty())))
+                    .isInstanceOf(Event.RecordDeleted.class);
+        }
+
+        assertThat(client.send(record("native").build(), BodyHandlers.discarding())
+                        .statusCode())
+                .isEqualTo(404);
+        assertThat(client.send(record("new").PUT(BodyPublishers.noBody()).build(), BodyHandlers.discarding())
+                        .statusCode())
+                .isEqualTo(507);
+        for (String check : List.of("/health/ready", "/health/serving", "/node/ready")) {
+            assertThat(get(check).body()).contains("disk full");
+        }
+    }
+
+    private HttpRequest.Builder record(String key) {
+        return HttpRequest.newBuilder(
+                URI.create("http://127.0.0.1:" + server.http().getPort() + "/api/v1/record?key=" + key));
     }
 
     @Test

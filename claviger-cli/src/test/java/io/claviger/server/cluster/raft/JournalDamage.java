@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import io.claviger.server.log.CallerLog;
+import io.claviger.server.log.LogView;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ public final class JournalDamage {
     public static void replace(Path dataDirectory, String right, String wrong) throws IOException {
         Path folder =
                 dataDirectory.resolve("cluster").resolve(FormerJournal.ENGINE).resolve("journal");
-        List<LogEntry> entries = JournalStorage.entriesIn(folder);
+        List<LogEntry> entries = LogView.read(folder, journal -> List.copyOf(StoredLog.entriesIn(journal)));
         List<byte[]> records = new ArrayList<>(
                 List.of(JournalContent.keep(entries.get(0).getId().getIndex(), 0)));
         for (LogEntry entry : entries) {

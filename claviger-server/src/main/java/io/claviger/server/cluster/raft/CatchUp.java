@@ -93,7 +93,7 @@ final class CatchUp {
                 ? String.format(Locale.ROOT, "has copied %.1f MiB of the snapshot", copiedBytes / MIB)
                 : "lags by " + lag + (lag == 1 ? " entry" : " entries");
         return data
-                + switch (contacts.of(node.peer()).disk()) {
+                + switch (contacts.diskFault(node.peer())) {
                     case READY -> "";
                     case FULL -> ", and its disk is full";
                     case HANGING ->

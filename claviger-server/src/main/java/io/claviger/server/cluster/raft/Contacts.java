@@ -29,12 +29,14 @@ final class Contacts {
      * The state of a member.
      *
      * @param stored the index of the last entry that it has confirmed to this node
+     * @param wasFull whether its disk is full, or has been hanging since it was. A node reports a write that waits for space
+     *     as hanging
      */
-    record Contact(long heardNanos, long stored, DiskState disk) {}
+    record Contact(long heardNanos, long stored, DiskState disk, boolean wasFull) {}
 
     Contacts(LongSupplier clock) {
         this.clock = clock;
-        this.unknown = new Contact(clock.getAsLong(), 0, DiskState.HANGING);
+        this.unknown = new Contact(clock.getAsLong(), 0, DiskState.HANGING, false);
     }
 
     Contact of(String peer) {
@@ -45,7 +47,7 @@ final class Contacts {
     void calledBy(String peer) {
         contacts.compute(peer, (id, known) -> {
             Contact last = known == null ? unknown : known;
-            return new Contact(clock.getAsLong(), last.stored, last.disk);
+            return new Contact(clock.getAsLong(), last.stored, last.disk, last.wasFull);
         });
     }
 
@@ -61,10 +63,11 @@ final class Contacts {
 
     /** Notes an answer of a member. {@code stored} is 0 if the answer says nothing about its entries. */
     void answered(String peer, long stored, DiskState disk) {
-        contacts.compute(
-                peer,
-                (id, known) ->
-                        new Contact(clock.getAsLong(), Math.max(stored, known == null ? 0 : known.stored), disk));
+        contacts.compute(peer, (id, known) -> {
+            Contact last = known == null ? unknown : known;
+            boolean wasFull = disk == DiskState.FULL || (disk == DiskState.HANGING && last.wasFull);
+            return new Contact(clock.getAsLong(), Math.max(stored, last.stored), disk, wasFull);
+        });
     }
 
     /** Notes that a node asks for the part of this node's snapshot that begins at an offset. */
@@ -81,6 +84,17 @@ final class Contacts {
     long silentMillis(String peer) {
         long heardNanos = of(peer).heardNanos;
         return TimeUnit.NANOSECONDS.toMillis(clock.getAsLong() - heardNanos);
+    }
+
+    /** Returns whether a member has been heard within {@link #ANSWER_SECONDS}. */
+    boolean answers(String peer) {
+        return silentMillis(peer) < TimeUnit.SECONDS.toMillis(ANSWER_SECONDS);
+    }
+
+    /** Returns the state of a member's disk for people: a full disk counts as full, even if its writes wait. */
+    DiskState diskFault(String peer) {
+        Contact contact = of(peer);
+        return contact.wasFull ? DiskState.FULL : contact.disk;
     }
 
     /** Returns the member that should lead next: of those that answer, the one with the best disk and the most entries. */

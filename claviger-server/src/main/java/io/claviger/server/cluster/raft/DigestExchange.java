@@ -124,7 +124,7 @@ final class DigestExchange {
         try {
             requireSameVersion(question);
             return answer(question);
-        } catch (IOException | InterruptedException | RuntimeException | OutOfMemoryError unable) {
+        } catch (IOException | InterruptedException | RuntimeException unable) {
             return fields().add(REFUSAL, reason(unable));
         }
     }

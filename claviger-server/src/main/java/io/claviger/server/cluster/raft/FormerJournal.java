@@ -23,7 +23,6 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
@@ -67,7 +66,7 @@ final class FormerJournal implements NodeUpgrade.Translation {
     private final SnapshotMeta.Builder base = SnapshotMeta.newBuilder().setLastIncludedIndex(0);
 
     /** The entries up to {@link #base}, as long as they are an incomplete beginning, which no snapshot can hold. */
-    private final List<LogEntry> beginning = new ArrayList<>();
+    private final Deque<LogEntry> beginning = new ArrayDeque<>();
 
     /** The entries after {@link #base}. */
     private final Deque<LogEntry> entries = new ArrayDeque<>();
@@ -155,13 +154,17 @@ final class FormerJournal implements NodeUpgrade.Translation {
 
     private void moveToSnapshot(LogEntry entry) {
         include(entry);
-        if (entry.getType() == EntryType.ENTRY_TYPE_DATA) {
-            engine.apply(entry.getId().getIndex(), entry.getData().array());
+        beginning.add(entry);
+        boolean hasData = entry.getType() == EntryType.ENTRY_TYPE_DATA;
+        if (engine.isEmpty()
+                && (!hasData || StateCopy.leavesBeginningOpen(entry.getData().array()))) {
+            return;
         }
-        if (engine.isEmpty()) {
-            beginning.add(entry);
-        } else {
-            beginning.clear();
+        // Each entry moves to the engine, so that the heap does not hold the beginning twice.
+        for (LogEntry next = beginning.poll(); next != null; next = beginning.poll()) {
+            if (next.getType() == EntryType.ENTRY_TYPE_DATA) {
+                engine.apply(next.getId().getIndex(), next.getData().array());
+            }
         }
     }
 

@@ -9,19 +9,16 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import io.claviger.server.log.CallerLog;
-import io.claviger.server.log.FileLog;
 import io.claviger.server.log.ReplicatedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,16 +79,6 @@ final class JournalStorage implements LogStorage {
                 List.of(new JournalContent.Vote(term, PeerId.emptyPeer()).encode(), JournalContent.keep(first, 0)));
         entries.forEach(entry -> records.add(JournalContent.encode(entry)));
         return records;
-    }
-
-    /** Returns the entries of the journal in a directory, even while a node writes it. Changes no file. */
-    static List<LogEntry> entriesIn(Path directory) throws IOException {
-        JournalContent all = FileLog.copy(directory, () -> new JournalContent(Long.MAX_VALUE));
-        return LongStream.rangeClosed(all.first(), all.last())
-                .mapToObj(index ->
-                        all.recent(Objects.requireNonNull(all.get(index)).record()))
-                .map(form -> JournalContent.decode(Objects.requireNonNull(form)))
-                .toList();
     }
 
     private final class Events implements ReplicatedLog.Replica {

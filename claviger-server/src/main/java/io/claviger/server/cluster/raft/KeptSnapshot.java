@@ -59,9 +59,10 @@ final class KeptSnapshot {
     /**
      * Reads all files. <b>Blocks.</b>
      *
-     * @throws CorruptDataException if they cannot be used, for whatever reason
+     * @throws CorruptDataException if they are damaged or missing
+     * @throws IOException if they cannot be read now, for example because too many files are open
      */
-    StoredSnapshot check() {
+    StoredSnapshot check() throws IOException {
         try {
             StoredSnapshot found = StoredSnapshot.check(directory);
             if (!found.meta().equals(meta)) {
@@ -69,15 +70,32 @@ final class KeptSnapshot {
             }
             return found;
         } catch (IOException unreadable) {
-            throw noted(unreadable(directory, unreadable));
+            throw noted(damageOf(directory, unreadable));
         } catch (CorruptDataException damaged) {
             throw noted(damaged);
         }
     }
 
-    static CorruptDataException unreadable(Path directory, IOException cause) {
-        return new CorruptDataException(directory + " is damaged: "
-                + (cause instanceof NoSuchFileException missing ? missing.getFile() + " is missing" : cause));
+    /**
+     * Returns the damage that a failed read shows: a file is missing, or the disk cannot deliver it.
+     *
+     * @throws IOException if the failure says nothing about the files
+     */
+    static CorruptDataException damageOf(Path directory, IOException cause) throws IOException {
+        if (cause instanceof NoSuchFileException missing) {
+            return new CorruptDataException(directory + " is damaged: " + missing.getFile() + " is missing");
+        }
+        // Java has no other sign of EIO.
+        if (String.valueOf(cause.getMessage()).matches("(?s).*(Input/output|I/O) error")) {
+            return new CorruptDataException(directory + " is damaged: " + cause);
+        }
+        throw cause;
+    }
+
+    /** Words a failure that is no damage. */
+    static String notReadable(String directory, IOException cause) {
+        return directory + " cannot be read: " + cause
+                + ". Check its permissions and the limit of open files, and start this node again";
     }
 
     private synchronized CorruptDataException noted(CorruptDataException damage) {

@@ -18,6 +18,10 @@ final class Leadership {
         return leader;
     }
 
+    synchronized RaftLog.Tenure tenure() {
+        return new RaftLog.Tenure(leader, term);
+    }
+
     boolean leads() {
         return leader.equals(self);
     }

@@ -15,7 +15,7 @@ public final class LogGauges {
      *
      * @param stored the index of the last entry that it has confirmed
      */
-    public record Link(long silentMillis, long stored, boolean diskHangs) {}
+    public record Link(long silentMillis, long stored, boolean diskHangs, boolean diskFull) {}
 
     LogGauges(JournalStorage storage, SnapshotFiles snapshots, Contacts contacts, Leadership leadership) {
         this.storage = storage;
@@ -31,7 +31,8 @@ public final class LogGauges {
         return new Link(
                 contacts.silentMillis(peer),
                 contact.stored(),
-                contact.stored() > 0 && contact.disk() == DiskState.HANGING);
+                contact.stored() > 0 && contact.disk() == DiskState.HANGING,
+                contact.wasFull());
     }
 
     /** Returns the index of the last entry that this node knows of, on its own disk or confirmed by a leader. */
@@ -58,8 +59,9 @@ public final class LogGauges {
         return storage.diskState() == DiskState.HANGING;
     }
 
+    /** Returns whether the disk is full. If its reserve is used up too, it also hangs. */
     public boolean isDiskFull() {
-        return storage.diskState() == DiskState.FULL;
+        return storage.journal().isDiskFull();
     }
 
     /** Returns whether the repair of the snapshot fails. */

@@ -35,10 +35,10 @@ final class MajorityCheck {
     }
 
     private static String cause(Member member, Contacts contacts) {
-        if (contacts.silentMillis(member.peer()) >= 1_000L * Contacts.ANSWER_SECONDS) {
+        if (!contacts.answers(member.peer())) {
             return "does not answer";
         }
-        return switch (contacts.of(member.peer()).disk()) {
+        return switch (contacts.diskFault(member.peer())) {
             case READY -> "lags behind";
             case FULL -> "has a full disk";
             case HANGING -> "has a hanging disk";

@@ -3,6 +3,7 @@ package io.claviger.server.cluster.raft;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.Backup;
+import io.claviger.server.durable.NoHeapException;
 import io.claviger.server.durable.StateCopy;
 import io.claviger.server.log.DamagedLogException;
 import io.claviger.server.log.NodeFiles;
@@ -38,10 +39,12 @@ public record NodeBackup(Backup backup, String node, long term, long entry) {
             try {
                 return files.isEmpty() ? Optional.empty() : Optional.of(of(files.get()));
             } catch (NoSuchFileException replaced) {
-                // The node may have stored a snapshot meanwhile, or converted its directory.
+                // The node may have converted its directory meanwhile, or deleted the data of the server that it was.
                 if (attempt == ATTEMPTS) {
                     throw damaged(directory, replaced.getFile() + " is missing", replaced);
                 }
+            } catch (NoHeapException tooLarge) {
+                throw tooLarge.ofCommand();
             } catch (DamagedLogException | CorruptDataException | IllegalStateException unreadable) {
                 throw damaged(directory, String.valueOf(unreadable.getMessage()), unreadable);
             }

@@ -10,7 +10,9 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.LoggedState;
+import io.claviger.server.log.ExplainedException;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -69,8 +71,17 @@ final class NodeMachine extends StateMachineAdapter implements NodeSnapshots.Mem
     }
 
     @Override
-    public synchronized byte @Nullable [] stateAt(long index) {
-        return index == applied ? replica.snapshot() : null;
+    public synchronized boolean write(long index, OutputStream out) throws IOException {
+        if (index != applied) {
+            return false;
+        }
+        replica.writeTo(out);
+        return true;
+    }
+
+    @Override
+    public long applied() {
+        return applied;
     }
 
     @Override
@@ -90,14 +101,15 @@ final class NodeMachine extends StateMachineAdapter implements NodeSnapshots.Mem
             snapshots.load(reader, replica);
             applied = index;
             return true;
-        } catch (OutOfMemoryError tooLarge) {
+        } catch (IOException unreadable) {
+            fail.accept(new ExplainedException(KeptSnapshot.notReadable(reader.getPath(), unreadable), unreadable));
+        } catch (RuntimeException | InternalError damaged) {
+            fail.accept(new CorruptDataException(reader.getPath() + " cannot be loaded: " + damaged.getMessage()));
+        } catch (Error broken) {
             // JRaft would only log it, and wait for the snapshot for ever.
-            fail.accept(new IOException("the heap has no room for the snapshot. Raise it with -Xmx", tooLarge));
-            return false;
-        } catch (IOException | RuntimeException | InternalError unreadable) {
-            fail.accept(new CorruptDataException(reader.getPath() + " cannot be loaded: " + unreadable.getMessage()));
-            return false;
+            fail.accept(new ExplainedException(reader.getPath() + " cannot be loaded: " + broken, broken));
         }
+        return false;
     }
 
     @Override

@@ -11,8 +11,10 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.StateCopy;
 import io.claviger.server.log.FileLog;
+import io.claviger.server.log.Writing;
 import io.claviger.server.security.RareMessage;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -20,14 +22,13 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a node makes a snapshot, and writes it. The server continues meanwhile, because the snapshot is made from a
  * copy of the state, which is rebuilt from the last snapshot and the journal. Only if the last snapshot is damaged,
- * the state itself is copied, and the clients wait for that.
+ * the state itself is written, and the clients wait for that, though not for its fsync.
  */
 final class NodeSnapshots {
     /** How many bytes of entries a snapshot replaces at least. Tests set a smaller number. */
@@ -61,6 +62,9 @@ final class NodeSnapshots {
     private final RetryPause pause = new RetryPause();
     private volatile boolean isRequested;
 
+    /** The newest snapshot must have a greater index than this; -1 if none is demanded. */
+    private final AtomicLong superseded = new AtomicLong(-1);
+
     // Confined to the thread that calls requestIfDue.
     private int segments;
     private int rounds;
@@ -68,8 +72,11 @@ final class NodeSnapshots {
 
     /** The state with which the node works. */
     interface Memory {
-        /** Returns its snapshot; null if it is not the state after this entry. <b>Blocks.</b> */
-        byte @Nullable [] stateAt(long index);
+        /** Returns the index of its last entry. */
+        long applied();
+
+        /** Writes its snapshot. Returns false instead if it is not the state after this entry. <b>Blocks.</b> */
+        boolean write(long index, OutputStream out) throws IOException;
     }
 
     NodeSnapshots(JournalStorage storage, SnapshotFiles files, Executor background) {
@@ -98,6 +105,15 @@ final class NodeSnapshots {
         storage.journal().reserveFor(bytes);
     }
 
+    /** Demands a snapshot with a greater index than this, which must be below that of the state. */
+    void supersede(long index) {
+        superseded.accumulateAndGet(index, Math::max);
+    }
+
+    private boolean isDemanded() {
+        return files.newest().map(SnapshotMeta::getLastIncludedIndex).orElse(0L) <= superseded.get();
+    }
+
     /** Asks JRaft for a snapshot if the log is long, or if that frees space on a full disk. Looks after the last one. */
     void requestIfDue(Consumer<Closure> request, Memory memory) {
         if (isRequested || !pause.isOver()) {
@@ -105,7 +121,7 @@ final class NodeSnapshots {
         }
         if (files.isDamaged()) {
             begin(() -> repair(request, memory));
-        } else if (newBytes.get() >= Math.max(leastBytes, lastBytes) || canFreeSpace()) {
+        } else if (newBytes.get() >= Math.max(leastBytes, lastBytes) || isDemanded() || canFreeSpace()) {
             begin(() -> request.accept(this::ended));
         } else if (System.nanoTime() - checkedNanos > Math.max(CHECK_NANOS, lastBytes * CHECK_NANOS_PER_BYTE)) {
             checkedNanos = System.nanoTime();
@@ -125,6 +141,10 @@ final class NodeSnapshots {
             }
         } catch (CorruptDataException noted) {
             log.debug("The repair comes next", noted);
+        } catch (IOException unreadable) {
+            if (failure.isDue()) {
+                log.warn("The snapshot cannot be checked now: {}", unreadable.toString());
+            }
         } finally {
             isRequested = false;
         }
@@ -133,17 +153,25 @@ final class NodeSnapshots {
     /** JRaft makes no snapshot without a new entry. Then the damaged one is written anew. */
     private void repair(Consumer<Closure> request, Memory memory) {
         try (OpenSnapshot damaged = Objects.requireNonNull(files.open())) {
-            byte[] state = memory.stateAt(damaged.kept().index());
-            if (state == null) {
+            long index = damaged.kept().index();
+            if (memory.applied() != index) {
                 request.accept(this::ended);
                 return;
             }
-            storage.journal().writeWithReserve(() -> files.repair(damaged.kept(), out -> out.write(state)));
+            storage.journal().writeWithReserve(() -> files.repair(damaged.kept(), stateAt(index, memory)));
             log.info(REPAIRED);
             ended(Status.OK());
-        } catch (IOException | RuntimeException | OutOfMemoryError failed) {
+        } catch (IOException | RuntimeException | Error failed) {
             ended(notStored(failed));
         }
+    }
+
+    private static FileLog.Snapshot stateAt(long index, Memory memory) {
+        return out -> {
+            if (!memory.write(index, out)) {
+                throw new IllegalStateException("a new entry has changed the state");
+            }
+        };
     }
 
     private boolean canFreeSpace() {
@@ -169,48 +197,52 @@ final class NodeSnapshots {
         isRequested = false;
     }
 
-    /** Writes the snapshot that JRaft asks for. Never waits for the disk. */
+    /** Writes the snapshot that JRaft asks for. Waits for the disk only if the last snapshot is damaged. */
     void save(SnapshotDraft draft, Memory memory, Closure done) {
         long covered = newBytes.get();
-        byte[] copied;
-        try {
-            copied = files.isDamaged() ? memory.stateAt(draft.getCurrentMeta().getLastIncludedIndex()) : null;
-        } catch (RuntimeException | OutOfMemoryError failed) {
-            done.run(notStored(failed));
-            return;
+        boolean isRepair = files.isDamaged();
+        if (isRepair) {
+            FileLog.Snapshot state = stateAt(draft.getCurrentMeta().getLastIncludedIndex(), memory);
+            try {
+                storage.journal().writeWithReserve(() -> draft.writeState(state));
+            } catch (IOException | RuntimeException | Error failed) {
+                draft.discard();
+                done.run(notStored(failed));
+                return;
+            }
         }
-        background.execute(() -> done.run(write(draft, copied, covered)));
+        background.execute(() -> done.run(write(draft, isRepair, covered)));
     }
 
     /** Stores the snapshot before JRaft would, because JRaft ends the node if that fails. */
-    private Status write(SnapshotDraft draft, byte @Nullable [] copied, long covered) {
+    private Status write(SnapshotDraft draft, boolean hasState, long covered) {
         try {
             SnapshotMeta meta = draft.getCurrentMeta();
-            FileLog.Snapshot state;
-            if (copied == null) {
+            Writing content;
+            if (!hasState) {
                 files.reach(SnapshotStep.REBUILD);
                 StateCopy copy = copyUpTo(new LogId(meta.getLastIncludedIndex(), meta.getLastIncludedTerm()));
                 if (copy.isEmpty()) {
                     return new Status(RaftError.EAGAIN, "the state has no beginning yet");
                 }
-                state = copy::writeTo;
+                content = () -> draft.write(meta, copy::writeTo);
             } else {
-                state = out -> out.write(copied);
+                content = () -> draft.complete(meta);
             }
             AtomicLong bytes = new AtomicLong();
             storage.journal().writeWithReserve(() -> {
-                draft.write(meta, state);
+                content.write();
                 bytes.set(Files.size(draft.directory().resolve(NodeMachine.FILE)));
                 files.store(draft);
             });
             newBytes.addAndGet(-covered);
             stored(bytes.get());
             files.deleteFormer();
-            if (copied != null) {
+            if (hasState) {
                 log.info(REPAIRED);
             }
             return Status.OK();
-        } catch (IOException | InterruptedException | RuntimeException | OutOfMemoryError | InternalError failed) {
+        } catch (IOException | InterruptedException | RuntimeException | Error failed) {
             draft.discard();
             return notStored(failed);
         }

@@ -9,6 +9,7 @@ import com.alipay.sofa.jraft.util.ByteBufferCollector;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Message;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -67,12 +68,20 @@ final class OpenSnapshot extends SnapshotReader {
 
     @Override
     public Set<String> listFiles() {
-        return snapshot.check().description().listFiles();
+        return readFiles().description().listFiles();
     }
 
     @Override
     public Message getFileMeta(String name) {
-        return snapshot.check().description().getFileMeta(name);
+        return readFiles().description().getFileMeta(name);
+    }
+
+    private StoredSnapshot readFiles() {
+        try {
+            return snapshot.check();
+        } catch (IOException unreadable) {
+            throw new UncheckedIOException(unreadable);
+        }
     }
 
     @Override
@@ -117,7 +126,7 @@ final class OpenSnapshot extends SnapshotReader {
             CompletableFuture<StoredSnapshot> running = check;
             if (running == null) {
                 steps.before(SnapshotStep.OFFER);
-                running = CompletableFuture.supplyAsync(snapshot::check, background);
+                running = CompletableFuture.supplyAsync(OpenSnapshot.this::readFiles, background);
             }
             check = null;
             StoredSnapshot found;
@@ -125,8 +134,8 @@ final class OpenSnapshot extends SnapshotReader {
                 found = running.copy()
                         .completeOnTimeout(null, CHECK_MILLIS, TimeUnit.MILLISECONDS)
                         .join();
-            } catch (CompletionException damaged) {
-                throw new IOException(damaged.getMessage());
+            } catch (CompletionException unusable) {
+                throw new IOException(unusable.getMessage());
             }
             if (found == null) {
                 check = running;

@@ -52,6 +52,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     private static final long WATCH_MILLIS = 50;
     private static final long PASS_ON_MILLIS = 1_500;
     private static final long FOUND_MILLIS = 5_000;
+    private static final long SUPERSEDE_MILLIS = 60_000;
     private static final Logger log = LoggerFactory.getLogger(RaftLog.class);
 
     private final Path directory;
@@ -61,6 +62,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     private final PendingEntries pending = new PendingEntries(this::refused);
     private final ReadBarriers reads = new ReadBarriers(this::checkLead);
     private final Contacts contacts = new Contacts(System::nanoTime);
+    private final ClusterSpace space;
     private final ElectionTimeout timeout;
     private final ExecutorService slow =
             Executors.newCachedThreadPool(new DefaultThreadFactory("claviger-raft-slow", true));
@@ -95,6 +97,13 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         void ledBy(String peer);
     }
 
+    /**
+     * A leader in one term, and so one process.
+     *
+     * @param leader its id; empty if this node knows none
+     */
+    public record Tenure(String leader, long term) {}
+
     /** Opens the journal in a directory. Tests use disks that fail. */
     @FunctionalInterface
     public interface Journals {
@@ -125,6 +134,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         this.timeout = new ElectionTimeout(port.electionTimeout(), System::nanoTime);
         this.replica = replica;
         this.leadership = new Leadership(self.peer(), elections);
+        this.space = new ClusterSpace(self.peer(), System::nanoTime, contacts, replica::diskFull);
         Path files = directory.resolve(FormerJournal.ENGINE);
         try {
             FormerJournal.convert(directory);
@@ -152,7 +162,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         succession = new Succession(System::nanoTime, contacts, gauges::diskState);
         machine = new NodeMachine(replica, pending, snapshots, leadership, this::fail);
         OutgoingCalls outgoing = new OutgoingCalls(port, contacts, gauges::diskState, this::isAllowed);
-        node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout);
+        node = new RaftNode(self, storage, snapshotFiles, machine, outgoing, timeout, this::offered);
         members = new MemberList(node, port);
         changer = new MemberChanger(self.peer(), node, members, contacts, this::lastStored);
     }
@@ -178,7 +188,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
     private final class DiskEvents implements JournalStorage.Listener {
         @Override
         public void diskFull(boolean full) {
-            replica.diskFull(full);
+            space.ownDiskFull(full);
         }
 
         @Override
@@ -265,7 +275,8 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             try {
                 node.open(founds);
             } catch (CorruptDataException damaged) {
-                throw withAdvice(Objects.requireNonNullElse(failure.get(), damaged));
+                Throwable cause = Objects.requireNonNullElse(failure.get(), damaged);
+                throw cause instanceof ExplainedException noDamage ? noDamage : withAdvice(cause);
             }
             isStarted = true;
             members.update();
@@ -342,15 +353,16 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
 
     private void watch() {
         try {
+            observeSpace();
             node.adjust();
             members.update();
-            if (!digests.holdsSnapshots()) {
+            if (replica.hasBegun() && !digests.holdsSnapshots()) {
                 snapshots.requestIfDue(done -> digests.snapshot(raft()::snapshot, done), machine);
             }
             Optional<Member> better = succession.successor(
                     leads() ? members.joined() : List.of(), storage.content().last());
             if (better.isPresent()) {
-                String disk = storage.diskState() == DiskState.FULL ? "is full" : "hangs, or has a damaged snapshot";
+                String disk = gauges.isDiskFull() ? "is full" : "hangs, or has a damaged snapshot";
                 log.warn(
                         "The disk of this node {}. Node {} takes the lead",
                         disk,
@@ -360,6 +372,21 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
             }
         } catch (RuntimeException broken) {
             fail(broken);
+        }
+    }
+
+    private void observeSpace() {
+        space.observe(leads() ? List.of(members.joined(), formerMembers()) : List.of(), lastStored());
+    }
+
+    /**
+     * Prepares for a snapshot that the leader offers. <b>Blocks.</b> JRaft cannot load one that is older than its state, and
+     * the leader would offer it for ever. But JRaft confirms it at once if this node has a newer snapshot.
+     */
+    private void offered(long index) {
+        if (index < raft().getLastAppliedLogIndex()) {
+            snapshots.supersede(index);
+            waitUntil(() -> digests.snapshotIndex() > index || closed.get(), SUPERSEDE_MILLIS);
         }
     }
 
@@ -416,6 +443,11 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
         return leadership.leader();
     }
 
+    /** Returns the leader with its term. */
+    public Tenure tenure() {
+        return leadership.tenure();
+    }
+
     /** Returns how long this node has not heard from the leader; 0 if it leads. */
     public long silentMillis() {
         return leads() ? 0 : contacts.silentMillis(leader());
@@ -445,6 +477,7 @@ public final class RaftLog implements ReplicatedLog, MemberNetwork {
      */
     public void settle() {
         pending.settle();
+        observeSpace();
     }
 
     @Override

@@ -8,9 +8,12 @@ import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.option.ReadOnlyOption;
+import com.alipay.sofa.jraft.rpc.RpcRequestClosure;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.storage.LogStorage;
 import com.alipay.sofa.jraft.storage.RaftMetaStorage;
@@ -23,9 +26,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,22 +65,26 @@ final class RaftNode {
     private final NodeMachine machine;
     private final OutgoingCalls calls;
     private final ElectionTimeout timeout;
+    private final LongConsumer offered;
     private volatile @Nullable NodeImpl node;
     private volatile boolean closed;
 
+    /** {@code offered} gets the index of each snapshot that a leader offers, before JRaft does. It may block. */
     RaftNode(
             Member self,
             JournalStorage storage,
             SnapshotFiles snapshots,
             NodeMachine machine,
             OutgoingCalls calls,
-            ElectionTimeout timeout) {
+            ElectionTimeout timeout,
+            LongConsumer offered) {
         this.self = self;
         this.storage = storage;
         this.snapshots = snapshots;
         this.machine = machine;
         this.calls = calls;
         this.timeout = timeout;
+        this.offered = offered;
     }
 
     boolean isOpen() {
@@ -131,6 +140,12 @@ final class RaftNode {
             @Override
             public Message handlePreVoteRequest(RequestVoteRequest request) {
                 return super.handlePreVoteRequest(StaleMembers.received(request, peers()));
+            }
+
+            @Override
+            public Message handleInstallSnapshot(InstallSnapshotRequest request, RpcRequestClosure done) {
+                offered.accept(request.getMeta().getLastIncludedIndex());
+                return super.handleInstallSnapshot(request, done);
             }
         };
         node = opened;
@@ -225,6 +240,33 @@ final class RaftNode {
             open.resetElectionTimeoutMs(millis);
         }
         ownName(peers()).filter(name -> !name.equals(open.getServerId())).ifPresent(this::rename);
+        if (ownRemoval().isPresent() && get().getNodeState() == State.STATE_FOLLOWER) {
+            withdrawOwnRemoval();
+        }
+    }
+
+    /** Returns the index of the entry with which this node has removed itself as the leader, unless it is confirmed. */
+    private OptionalLong ownRemoval() {
+        return StaleMembers.ownRemoval(self, storage.content()).stream()
+                .filter(index -> index
+                        > snapshots
+                                .newest()
+                                .map(SnapshotMeta::getLastIncludedIndex)
+                                .orElse(0L))
+                .filter(index -> index > machine.applied() && index > get().getLastCommittedIndex())
+                .findFirst();
+    }
+
+    /** See {@link StaleMembers#ownRemoval}. */
+    private synchronized void withdrawOwnRemoval() {
+        if (closed || ownRemoval().isEmpty()) {
+            return;
+        }
+        PeerId name = get().getServerId();
+        shutDown().join();
+        // Asked again, because a new leader may have called meanwhile.
+        StaleMembers.ownRemoval(self, storage.content()).ifPresent(index -> storage.truncateSuffix(index - 1));
+        open(name, options(new Configuration()));
     }
 
     private synchronized void rename(PeerId name) {

@@ -46,11 +46,21 @@ final class SnapshotDraft extends LocalSnapshotWriter {
 
     /** Writes all files, and makes them durable. May be repeated after a failure. */
     void write(SnapshotMeta meta, FileLog.Snapshot state) throws IOException {
+        writeState(state);
+        complete(meta);
+    }
+
+    /** Begins anew with the state, and does not wait until it is durable. */
+    void writeState(FileLog.Snapshot state) throws IOException {
         begin();
         steps.before(SnapshotStep.WRITE);
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(directory.resolve(NodeMachine.FILE)))) {
             state.writeTo(out);
         }
+    }
+
+    /** Adds the other files to the state, and makes all durable. May be repeated after a failure. */
+    void complete(SnapshotMeta meta) throws IOException {
         add(NodeMachine.FILE, null);
         steps.before(SnapshotStep.DESCRIBE);
         Files.write(directory.resolve(StoredSnapshot.LABEL), StoredSnapshot.label(directory, meta));

@@ -10,6 +10,7 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.Utils;
 import io.claviger.engine.CorruptDataException;
+import io.claviger.server.log.ExplainedException;
 import io.claviger.server.log.FileLog;
 import io.claviger.server.security.RareMessage;
 import java.io.IOException;
@@ -64,7 +65,12 @@ final class SnapshotFiles extends LocalSnapshotStorage {
      */
     static SnapshotFiles open(Path directory, long firstEntry, Executor background, SnapshotStep.Listener steps)
             throws IOException {
-        Optional<StoredSnapshot> usable = choose(directory, firstEntry);
+        Optional<StoredSnapshot> usable;
+        try {
+            usable = choose(directory, firstEntry);
+        } catch (IOException noDamage) {
+            throw new ExplainedException(KeptSnapshot.notReadable(directory.toString(), noDamage), noDamage);
+        }
         SnapshotDraft.delete(directory.resolve(REPAIR));
         SnapshotFiles files = new SnapshotFiles(directory, background, steps);
         files.prepare();
@@ -82,7 +88,7 @@ final class SnapshotFiles extends LocalSnapshotStorage {
             try {
                 intact = StoredSnapshot.check(next);
             } catch (IOException unreadable) {
-                damages.add(KeptSnapshot.unreadable(next, unreadable));
+                damages.add(KeptSnapshot.damageOf(next, unreadable));
             } catch (CorruptDataException damaged) {
                 damages.add(damaged);
             }

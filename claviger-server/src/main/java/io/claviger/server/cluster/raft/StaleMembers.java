@@ -1,6 +1,7 @@
 package io.claviger.server.cluster.raft;
 
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
@@ -8,8 +9,10 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.google.protobuf.Message;
 import io.claviger.server.cluster.port.Member;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /**
  * Lets a majority elect a leader although its nodes know different members. Thread-safe.
@@ -62,5 +65,29 @@ final class StaleMembers {
             }
         }
         return false;
+    }
+
+    /**
+     * Returns the index of the entry that removes this node, if it is of the last term, in which this node was a candidate.
+     *
+     * <p>A node can win an election during its own removal, and then completes it. If it stops leading before another node has
+     * that entry, it blocks elections in the same way as in {@link #removesReceiverEarly}. So it deletes the entry and those
+     * after it. That is safe: a leader writes its own disk in the background, so it could have crashed before that write. Its
+     * copy has counted for no majority, because it is no member from that entry on, and it has cast no vote since.
+     */
+    static OptionalLong ownRemoval(Member self, JournalContent journal) {
+        List<LogEntry> changes = journal.memberEntries();
+        JournalContent.Vote vote = journal.vote();
+        if (changes.isEmpty() || vote.candidate().isEmpty()) {
+            return OptionalLong.empty();
+        }
+        LogEntry last = changes.get(changes.size() - 1);
+        Predicate<PeerId> isSelf =
+                peer -> PortRpc.member(peer.getEndpoint()).peer().equals(self.peer());
+        boolean isRemoved = last.getId().getTerm() == vote.term()
+                && isSelf.test(vote.candidate())
+                && last.getOldPeers() == null
+                && last.getPeers().stream().noneMatch(isSelf);
+        return isRemoved ? OptionalLong.of(last.getId().getIndex()) : OptionalLong.empty();
     }
 }

@@ -5,10 +5,14 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.server.durable.StateCopy;
+import io.claviger.server.log.LogView;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.AbstractList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The content of a node's files, read without starting the node.
@@ -17,23 +21,76 @@ import java.util.List;
  * @param entries the stored entries, confirmed or not. They may begin before {@code base}
  */
 record StoredLog(StateCopy state, LogId base, List<LogEntry> entries) {
-
     /**
      * Reads the files of JRaft, even while a node writes them. Changes no file.
      *
-     * @throws NoSuchFileException also if the node has just replaced its snapshot
+     * @return the state after all entries
+     * @throws NoSuchFileException if a file is missing
      */
     static StoredLog read(Path files) throws IOException {
-        // The entries first: a node deletes them only after it has stored the snapshot that replaces them.
-        List<LogEntry> entries = JournalStorage.entriesIn(files.resolve("journal"));
-        StateCopy state = new StateCopy();
-        List<Path> snapshots = StoredSnapshot.allIn(files.resolve("snapshot"));
-        if (snapshots.isEmpty()) {
-            return new StoredLog(state, new LogId(0, 0), entries);
+        return LogView.read(files.resolve("journal"), journal -> {
+            // The entries first: a node deletes them only after it has stored the snapshot that replaces them.
+            List<LogEntry> entries = entriesIn(journal);
+            StateCopy state = StateCopy.givingWay();
+            LogId base = restoreNewest(files.resolve("snapshot"), state);
+            try {
+                return new StoredLog(state, new StoredLog(state, base, entries).replay(), List.of());
+            } catch (UncheckedIOException unreadable) {
+                throw unreadable.getCause();
+            }
+        });
+    }
+
+    /** Returns the id of the last entry in the snapshot. Reads the next one as long as the node replaces them. */
+    private static LogId restoreNewest(Path directory, StateCopy state) throws IOException {
+        List<Path> snapshots = StoredSnapshot.allIn(directory);
+        while (!snapshots.isEmpty()) {
+            Path tried = snapshots.get(0);
+            try {
+                StoredSnapshot newest = StoredSnapshot.check(tried);
+                state.restore(newest.index(), newest.state());
+                return new LogId(newest.index(), newest.meta().getLastIncludedTerm());
+            } catch (NoSuchFileException missing) {
+                snapshots = StoredSnapshot.allIn(directory);
+                if (snapshots.isEmpty() || snapshots.get(0).equals(tried)) {
+                    throw missing;
+                }
+            }
         }
-        StoredSnapshot newest = StoredSnapshot.check(snapshots.get(0));
-        state.restore(newest.index(), newest.state());
-        return new StoredLog(state, new LogId(newest.index(), newest.meta().getLastIncludedTerm()), entries);
+        return new LogId(0, 0);
+    }
+
+    /**
+     * Returns the entries of a journal. They can be longer than the state, so the list reads them on demand, one segment at a
+     * time, and may throw an {@link UncheckedIOException}.
+     */
+    static List<LogEntry> entriesIn(LogView journal) throws IOException {
+        JournalContent content = new JournalContent(0);
+        journal.replay(content);
+        return new AbstractList<>() {
+            private List<byte[]> records = List.of();
+            private long firstRecord;
+
+            @Override
+            public LogEntry get(int position) {
+                long record = Objects.requireNonNull(content.get(content.first() + position))
+                        .record();
+                if (record < firstRecord || record >= firstRecord + records.size()) {
+                    try {
+                        records = journal.readFrom(record);
+                    } catch (IOException unreadable) {
+                        throw new UncheckedIOException(unreadable);
+                    }
+                    firstRecord = record;
+                }
+                return JournalContent.decode(records.get((int) (record - firstRecord)));
+            }
+
+            @Override
+            public int size() {
+                return (int) (content.last() - content.first() + 1);
+            }
+        };
     }
 
     /** Applies the entries to the state. Returns the id of the last one. Must be called only once. */

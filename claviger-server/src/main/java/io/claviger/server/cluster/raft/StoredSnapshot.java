@@ -3,6 +3,7 @@ package io.claviger.server.cluster.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.alipay.sofa.jraft.entity.LocalFileMetaOutter.LocalFileMeta;
+import com.alipay.sofa.jraft.entity.LocalStorageOutter.LocalSnapshotPbMeta;
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import com.alipay.sofa.jraft.option.RaftOptions;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
@@ -107,14 +108,22 @@ record StoredSnapshot(Path directory, LocalSnapshotMetaTable description) {
         }
     }
 
-    /** Reads what JRaft's {@code ProtoBufFile} writes. That class would allocate whatever a damaged length says. */
+    /**
+     * Reads what JRaft's {@code ProtoBufFile} writes. That class would allocate whatever a damaged length says, and does not
+     * tell a missing file from a damaged one.
+     */
     private static LocalSnapshotMetaTable describe(Path file) throws IOException {
         ByteBuffer form = ByteBuffer.wrap(readShort(file));
         LocalSnapshotMetaTable table = new LocalSnapshotMetaTable(new RaftOptions());
         boolean isRead;
         try {
-            form.position(Math.addExact(Integer.BYTES, form.getInt()));
-            isRead = form.getInt() == form.remaining() && table.loadFromFile(file.toString());
+            byte[] type = LocalSnapshotPbMeta.getDescriptor().getFullName().getBytes(UTF_8);
+            isRead = form.getInt() == type.length
+                    && form.slice(Integer.BYTES, type.length).equals(ByteBuffer.wrap(type))
+                    && form.position(Integer.BYTES + type.length).getInt() == form.remaining()
+                    // Parsed here first, because JRaft would log a failure.
+                    && table.loadFromIoBufferAsRemote(
+                            ByteBuffer.wrap(LocalSnapshotPbMeta.parseFrom(form).toByteArray()));
         } catch (IOException | RuntimeException malformed) {
             isRead = false;
         }

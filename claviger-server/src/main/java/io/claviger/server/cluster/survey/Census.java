@@ -111,7 +111,7 @@ public final class Census {
             return Optional.of("snapshot damaged");
         }
         if (node.diskHangs()) {
-            return Optional.of("disk hangs");
+            return Optional.of(node.isDiskFull() ? "disk full" : "disk hangs");
         }
         return node.stored()
                 .filter(stored -> stored < standard.due && !own.leader().isEmpty())
@@ -281,7 +281,9 @@ public final class Census {
             return Optional.of(outage());
         }
         if (own.leads() && nodes.stream().filter(node -> stall(node).isEmpty()).count() < majorityOf(nodes.size())) {
-            return Optional.of(name + " leads but no majority confirms changes. See claviger cluster status");
+            String cause = nodes.stream().anyMatch(Seen::waitsForSpace) ? ": disk full" : "";
+            return Optional.of(
+                    name + " leads but no majority confirms changes" + cause + ". See claviger cluster status");
         }
         return stall(self).or(self::obstacle).map(fault -> name + " is not ready: " + fault);
     }

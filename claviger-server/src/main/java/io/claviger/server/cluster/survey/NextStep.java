@@ -38,8 +38,7 @@ final class NextStep {
         }
         boolean wasMember =
                 census.former().stream().anyMatch(node -> node.peer().equals(card.peer()));
-        List<String> hanging =
-                census.members().filter(Seen::diskHangs).map(Seen::name).toList();
+        List<Seen> hanging = census.members().filter(Seen::diskHangs).toList();
         return ofMissedChange(census.own(), reports)
                 .or(() -> ofUnfinishedChange(others(census, census.former()), wasMember))
                 .filter(cause -> count(others, NodeState::hasLeader) == 0)
@@ -66,11 +65,12 @@ final class NextStep {
         return new Other(node.name(), NodeState.SILENT, "node " + node.name() + " " + silence);
     }
 
-    /** Explains why a member finds no leader. {@code hanging} names the members whose disks hang, which may include this one. */
-    static String ofMember(String node, ServerAddress address, List<Other> others, List<String> hanging) {
+    /** Explains why a member finds no leader. {@code hanging} has the members whose disks hang, which may include this one. */
+    static String ofMember(String node, ServerAddress address, List<Other> others, List<Seen> hanging) {
         String states = others.stream().map(Other::text).collect(Collectors.joining("; "));
         String disks = hanging.stream()
-                .map(name -> "The disk of " + (name.equals(node) ? "this node" : "node " + name) + " hangs. ")
+                .map(each -> "The disk of " + (each.name().equals(node) ? "this node" : "node " + each.name())
+                        + (each.isDiskFull() ? " is full. " : " hangs. "))
                 .collect(Collectors.joining());
         return "This node finds no leader: " + states + ". " + disks
                 + stepOfMember(node, address, others, !hanging.isEmpty());
@@ -84,7 +84,7 @@ final class NextStep {
         }
         if (count(others, NodeState::hasLeader) > 0 || isMajority(1 + members, others)) {
             return diskHangs
-                    ? "A node votes only when its disk has stored the vote. Repair the disk, and start any missing nodes"
+                    ? "A node votes only when its disk has stored the vote. Repair the disk or free some space, and start any missing nodes"
                     : "Check that the other nodes can reach this one at " + address;
         }
         if (isMajority(1 + members + count(others, NodeState.SILENT::equals), others)) {

@@ -42,11 +42,19 @@ final class OutageText {
             return "no majority: " + self + " has no leader because " + missing + ". " + needed + " of " + size
                     + " nodes are needed";
         }
-        String hanging = names(Seen::diskHangs);
         return "no leader yet: " + self + " waits for an election" + (missing.isEmpty() ? "" : " while " + missing)
-                + (hanging.isEmpty()
-                        ? ". If this lasts: check the disks and the logs of the nodes"
-                        : ". The disk hangs on " + hanging);
+                + ". " + disks();
+    }
+
+    private String disks() {
+        String full = names(Seen::waitsForSpace);
+        if (!full.isEmpty()) {
+            return "Free some space: disk full on " + full;
+        }
+        String hanging = names(Seen::diskHangs);
+        return hanging.isEmpty()
+                ? "If this lasts: check the disks and the logs of the nodes"
+                : "The disk hangs on " + hanging;
     }
 
     /** Returns the node that says that it leads, or else a silent one that some node follows. */

@@ -55,8 +55,16 @@ record Seen(String name, ServerAddress address, String peer, Reply reply, Option
                 .orElse(false);
     }
 
+    /** A node before 0.3.0 no longer reports a full disk when its reserve is used up, but the leader remembers it. */
     boolean isDiskFull() {
-        return report().filter(report -> report.vitals().diskFull()).isPresent();
+        return report().filter(report -> report.vitals().diskFull()
+                        || link.filter(LogGauges.Link::diskFull).isPresent())
+                .isPresent();
+    }
+
+    /** Returns whether its writes wait for space, because even the reserve is used up. */
+    boolean waitsForSpace() {
+        return diskHangs() && isDiskFull();
     }
 
     Optional<String> obstacle() {

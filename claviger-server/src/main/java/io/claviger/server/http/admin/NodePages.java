@@ -21,6 +21,9 @@ record NodePages(Console console, Guard guard) {
             404,
             "this node relays its connections to the leader, and has no pages of its own. Give all nodes the same version and TLS options");
 
+    private static final Answer DISK_FULL =
+            Health.because(Health.READY, "disk full: this node still serves renewals and releases. Free some space");
+
     List<Route> routes() {
         return List.of(
                 own(HandlerType.GET, READY, Access.PROBE, context -> ready()),
@@ -39,7 +42,7 @@ record NodePages(Console console, Guard guard) {
     private Answer ready() {
         return console.nodeUnready()
                 .map(reason -> Health.because(Health.NOT_READY, reason))
-                .orElse(Health.READY);
+                .orElseGet(() -> console.isNodeDiskFull() ? DISK_FULL : Health.READY);
     }
 
     private Answer metrics(Context context) {

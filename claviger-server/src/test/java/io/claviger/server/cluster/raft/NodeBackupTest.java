@@ -8,8 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
+import io.claviger.engine.LockMachine;
 import io.claviger.server.durable.StateCopy;
+import io.claviger.server.log.CallerLog;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -17,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.commons.io.FileUtils;
 import org.junit.jupiter.api.Tag;
@@ -131,5 +137,43 @@ class NodeBackupTest {
                 })
                 .toList();
         return new StoredLog(new StateCopy(), snapshot, entries).replay();
+    }
+
+    @Test
+    void L23_aSnapshotThatIsReplacedWhileItsDescriptionIsReadIsNoDamage() throws Exception {
+        try (CallerLog journal = CallerLog.open(folder.resolve("journal"))) {
+            new JournalStorage(journal, new JournalContent(), new DiskEvents()).vote(1, PeerId.emptyPeer());
+        }
+        RaftProcess.prepare();
+        SnapshotFiles files =
+                SnapshotFiles.open(folder.resolve("snapshot"), 1, Runnable::run, SnapshotStep.Listener.NONE);
+        store(files, 3);
+        Path description = folder.resolve("snapshot/snapshot_3/__raft_snapshot_meta");
+        byte[] content = Files.readAllBytes(description);
+        Files.delete(description);
+        assertThat(new ProcessBuilder("mkfifo", description.toString()).start().waitFor())
+                .isZero();
+
+        FutureTask<StoredLog> backup = new FutureTask<>(() -> StoredLog.read(folder));
+        new Thread(backup).start();
+        // This opens when the backup has opened the other end.
+        try (OutputStream pipe = Files.newOutputStream(description)) {
+            store(files, 9);
+            files.deleteFormer();
+            pipe.write(content);
+        }
+
+        assertThat(backup.get().replay().getIndex()).isEqualTo(9);
+    }
+
+    private static void store(SnapshotFiles files, long index) throws IOException {
+        SnapshotDraft draft = files.create();
+        draft.write(
+                SnapshotMeta.newBuilder()
+                        .setLastIncludedIndex(index)
+                        .setLastIncludedTerm(1)
+                        .build(),
+                out -> out.write(new LockMachine(index, 1).snapshot()));
+        files.store(draft);
     }
 }

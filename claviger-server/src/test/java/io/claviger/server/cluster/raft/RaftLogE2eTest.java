@@ -3,23 +3,42 @@ package io.claviger.server.cluster.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
+import com.google.protobuf.Message;
 import io.claviger.ServerAddress;
+import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
+import io.claviger.engine.LockMachine;
+import io.claviger.engine.Origin;
+import io.claviger.engine.OwnerKey;
+import io.claviger.engine.SessionKind;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.port.NodePort;
+import io.claviger.server.log.CallerLog;
+import io.claviger.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.apache.commons.io.FileUtils;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -188,6 +207,122 @@ class RaftLogE2eTest {
         add(b, c);
         a.stop();
         await(() -> b.serves() || c.serves());
+    }
+
+    private static Command put(String key) {
+        return new Command.PutRecord(Origin.unnumbered(1), key, Bytes.EMPTY, 0, Command.ANY_VERSION, Optional.empty());
+    }
+
+    /** Waits until the leader confirms a renewal, but no new record. */
+    private static void awaitRefusals(TestNode leader) throws InterruptedException {
+        await(() -> !leader.confirms(put("new")) && leader.confirms(new Command.RenewSession(Origin.unnumbered(1))));
+    }
+
+    @Test
+    void L20_theLeaderRefusesNewDataWhileTheNodesWithSpaceAreNoMajority() throws Exception {
+        b.disk.fill();
+        c.disk.fill();
+        found();
+        await(() -> a.confirms(new Command.OpenSession(1, SessionKind.KEPT, 0, new OwnerKey(1, 1), "")));
+        await(() -> a.confirms(put("old")));
+        add(b, c);
+
+        awaitRefusals(a);
+        assertThat(a.confirms(put("refused"))).isFalse();
+        await(() -> a.confirms(
+                new Command.DeleteRecord(Origin.unnumbered(1), "old", Command.ANY_VERSION, Optional.empty())));
+
+        c.disk.repair();
+        await(() -> a.confirms(put("with one full disk")));
+        c.stop();
+        awaitRefusals(a);
+        b.disk.repair();
+        await(() -> a.confirms(put("with one node down")));
+
+        await(() -> Arrays.equals(a.state(), b.state()));
+        assertThat(LockMachine.restore(b.state(), 0).record("refused")).isEmpty();
+        assertThat(b.leaderships).hasValue(0);
+    }
+
+    @Test
+    void aFollowerConfirmsASnapshotThatIsOlderThanItsState(@TempDir Path copy) throws Exception {
+        System.setProperty(SNAPSHOT_BYTES, "2000");
+        found();
+        System.clearProperty(SNAPSHOT_BYTES);
+        add(b);
+        long joined = b.log().lastStored();
+        await(() -> a.serves() && a.log().digests().snapshotIndex() > joined);
+        awaitEqualLogs(a);
+        a.stop();
+        FileUtils.copyDirectory(
+                a.directory.resolve(FormerJournal.ENGINE).resolve("snapshot").toFile(), copy.toFile());
+        a.resume();
+        await(() -> a.serves() || b.serves());
+        await(() -> {
+            b.log().passLeadershipOn();
+            return a.serves();
+        });
+        await(() -> Arrays.equals(a.state(), b.state()));
+
+        SnapshotFiles former = SnapshotFiles.open(copy, 1, Runnable::run, SnapshotStep.Listener.NONE);
+        former.setServerAddr(PortRpc.peer(a.member).getEndpoint());
+        try (OpenSnapshot old = Objects.requireNonNull(former.open())) {
+            assertThat(b.log().digests().snapshotIndex()).isLessThan(old.kept().index());
+            await(() -> offer(old) instanceof InstallSnapshotResponse answer && answer.getSuccess());
+        }
+        await(() -> keepsUp(b));
+    }
+
+    /** Offers a snapshot to b in the name of a, and returns the answer. */
+    private Message offer(OpenSnapshot snapshot) {
+        b.log().passLeadershipOn();
+        Message offer = InstallSnapshotRequest.newBuilder()
+                .setGroupId(RaftProcess.GROUP)
+                .setServerId(PortRpc.peer(a.member).toString())
+                .setPeerId(PortRpc.peer(b.member).toString())
+                .setTerm(a.log().leads() ? a.log().tenure().term() : 0)
+                .setMeta(snapshot.load())
+                .setUri(snapshot.generateURIForCopy())
+                .build();
+        CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        a.log().port().call(b.member, RaftMessages.encode(offer, DiskState.READY), 120_000, answer);
+        return answer.thenApply(RaftMessages::decode)
+                .exceptionally(lost -> offer)
+                .join();
+    }
+
+    /** The members were a, b, c and d, and d is down. So b and c need the vote of a, which has the longest log. */
+    @Test
+    void aMajorityElectsALeaderAfterANodeHasStoredItsOwnRemovalAlone() throws Exception {
+        PeerId d = PortRpc.peer(new Member("d-1", new ServerAddress("127.0.0.1", FreePorts.next())));
+        List<PeerId> after = List.of(PortRpc.peer(b.member), PortRpc.peer(c.member), d);
+        List<PeerId> before =
+                Stream.concat(Stream.of(PortRpc.peer(a.member)), after.stream()).toList();
+        for (TestNode node : all) {
+            try (CallerLog journal =
+                    node.disk.open(node.directory.resolve(FormerJournal.ENGINE).resolve("journal"))) {
+                JournalStorage storage = new JournalStorage(journal, new JournalContent(), new DiskEvents());
+                storage.vote(2, PortRpc.peer(a.member));
+                storage.appendEntries(List.of(members(1, before, null), members(2, after, before)));
+                if (node.equals(a)) {
+                    storage.appendEntry(members(3, after, null));
+                }
+            }
+            node.resume();
+        }
+
+        await(() -> b.serves() || c.serves());
+
+        await(() -> b.log().formerMembers().isEmpty());
+        assertThat(b.log().members()).extracting(Member::node).containsExactly("b", "c", "d");
+    }
+
+    private static LogEntry members(long index, List<PeerId> members, @Nullable List<PeerId> former) {
+        LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
+        entry.setId(new LogId(index, 2));
+        entry.setPeers(members);
+        entry.setOldPeers(former);
+        return entry;
     }
 
     @Test

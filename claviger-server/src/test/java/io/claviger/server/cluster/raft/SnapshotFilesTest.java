@@ -2,6 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alipay.sofa.jraft.Status;
@@ -234,5 +235,28 @@ class SnapshotFilesTest {
         Path link = Files.createSymbolicLink(Path.of(writer.getPath(), NodeMachine.FILE), Path.of("/dev/null"));
         assertThat(writer.addFile(NodeMachine.FILE)).isFalse();
         Files.delete(link);
+    }
+
+    @Test
+    void L23_aSnapshotThatCannotBeOpenedIsNotDamaged_andIsNotDeleted() throws Exception {
+        SnapshotFiles files = withSnapshot("node", 3);
+        Path state = folder.resolve("node/snapshot_3/state");
+        Path moved = Files.move(state, folder.resolve("moved"));
+        // Unlike a permission, a loop of links also stops root.
+        Files.createSymbolicLink(state, state);
+
+        assertThatIOException().isThrownBy(() -> newest(files)).withMessageNotContaining("damaged");
+        assertThat(files.isDamaged()).isFalse();
+        assertThatIOException().isThrownBy(() -> open("node", 1)).withMessageContaining("cannot be read");
+
+        Files.delete(state);
+        Files.move(moved, state);
+        assertThat(newest(open("node", 1))).isEqualTo("node");
+    }
+
+    @Test
+    void aBadSectorIsDamage() throws Exception {
+        assertThat(KeptSnapshot.damageOf(folder, new IOException("Input/output error")))
+                .hasMessageContaining("is damaged");
     }
 }

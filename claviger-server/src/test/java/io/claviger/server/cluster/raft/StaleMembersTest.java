@@ -3,6 +3,8 @@ package io.claviger.server.cluster.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
+import com.alipay.sofa.jraft.entity.LogEntry;
+import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
@@ -10,6 +12,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import io.claviger.ServerAddress;
 import io.claviger.server.cluster.port.Member;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,5 +76,27 @@ class StaleMembersTest {
                 .addEntries(entry)
                 .build();
         assertThat(StaleMembers.removesReceiverEarly(request)).isEqualTo(isHeldBack);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "c, 7, a, false, true",
+        "a, 7, a, false, false",
+        "c, 8, a, false, false",
+        "c, 7, c, false, false",
+        "c, 7, a, true, false"
+    })
+    void aNodeDeletesOnlyARemovalOfItselfFromItsOwnLastTerm(
+            String votedFor, long term, String member, boolean isJoint, boolean isDeleted) {
+        Function<String, PeerId> peer = name -> PortRpc.peer(new Member(name + "-1", VOTER.address()));
+        JournalContent journal = new JournalContent();
+        LogEntry entry = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);
+        entry.setId(new LogId(1, 7));
+        entry.setPeers(List.of(peer.apply(member)));
+        entry.setOldPeers(isJoint ? List.of(peer.apply("c")) : null);
+        journal.apply(1, JournalContent.encode(entry));
+        journal.apply(2, new JournalContent.Vote(term, peer.apply(votedFor)).encode());
+
+        assertThat(StaleMembers.ownRemoval(VOTER, journal).isPresent()).isEqualTo(isDeleted);
     }
 }

@@ -13,7 +13,9 @@ import io.claviger.server.log.FaultyDisk;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.testkit.internal.FreePorts;
 import io.netty.util.concurrent.DefaultEventExecutor;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -141,7 +143,16 @@ final class TestNode implements RaftLog.Elections {
 
     /** Returns the state in memory; no bytes if there is none yet. */
     byte[] state() {
-        return state.isEmpty() ? new byte[0] : state.snapshot();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+        try {
+            if (!state.isEmpty()) {
+                state.writeTo(bytes);
+            }
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        return bytes.toByteArray();
     }
 
     /** Ends the log, without a transfer of the leadership. */

@@ -59,7 +59,7 @@ class CensusTest {
                 node.address(),
                 node.peer(),
                 node.reply(),
-                Optional.of(new LogGauges.Link(silentMillis, stored, hangs)));
+                Optional.of(new LogGauges.Link(silentMillis, stored, hangs, false)));
     }
 
     /** Returns the view of the first node. */
@@ -90,6 +90,24 @@ class CensusTest {
         assertThat(census.rows()).extracting(Response.Node::mayStop).containsExactly(healthy, true, healthy);
         assertThat(census.spare()).isEqualTo(healthy ? 1 : 0);
         assertThat(census.successor().isPresent()).isEqualTo(healthy);
+    }
+
+    @Test
+    void L20_aWriteThatWaitsForSpaceIsCalledDiskFull() {
+        NodeReport.Details waiting = new NodeReport.Details(MEMBERS, 100, true, false, "");
+        Seen full = node("a", "group", "b-1", true, waiting);
+        assertThat(of(full, member("b", "b-1"), silent("c")).unready()).contains("node a is not ready: disk full");
+        assertThat(of(node("a", "group", "", true, waiting), member("b", ""), silent("c"))
+                        .outage())
+                .contains("disk full on a");
+
+        // A node of 0.2.0 reports only that its disk hangs.
+        Seen old = member("b", "a-1", waiting);
+        Seen linked = new Seen(
+                "b", old.address(), old.peer(), old.reply(), Optional.of(new LogGauges.Link(1, 100, true, true)));
+        Census census = of(member("a", "a-1"), linked, linked(silent("c"), 9_000, 100, false));
+        assertThat(census.rows().get(1).state()).isEqualTo("follows, disk full");
+        assertThat(census.unready().orElseThrow()).contains("disk full");
     }
 
     @Test
