@@ -27,7 +27,9 @@ public final class CrashRun {
     /** The rounds with a fixed accident repeat after so many. */
     private static final int PERIOD = 50;
 
+    private static final int CANCELLED_DOWNLOADS = 2;
     private static final int LONG_FREEZE = 3;
+    private static final int DEPOSED_LEADER = 4;
     private static final int FORMAT_UPGRADE = 5;
 
     /** The first round of a run has this accident too. */
@@ -44,7 +46,7 @@ public final class CrashRun {
     private final Setup setup;
     private final Rounds rounds;
 
-    /** A kind of accidents; empty = all kinds, and the fixed rounds. */
+    /** A kind of accidents; empty = all kinds, and all fixed rounds. */
     private final String only;
 
     private final Optional<Path> checker;
@@ -249,6 +251,13 @@ public final class CrashRun {
         }
         if (setup.isCluster() && only.isEmpty() && number % PERIOD == LONG_FREEZE) {
             return same -> ProcessAccidents.freezeLeader(round, bound);
+        }
+        if (setup.isCluster() && includes("processes") && number % PERIOD == DEPOSED_LEADER) {
+            return DeposedLeader::read;
+        }
+        boolean holdsSnapshots = setup.isCluster() && setup.diskLibrary().isPresent() && includes("snapshots");
+        if (holdsSnapshots && number % PERIOD == CANCELLED_DOWNLOADS) {
+            return SnapshotAccidents::cancelDownloads;
         }
         return accidents.next();
     }

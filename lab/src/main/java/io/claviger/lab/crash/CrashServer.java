@@ -115,7 +115,12 @@ final class CrashServer {
     }
 
     void start(Node node) throws IOException {
-        List<String> options = new ArrayList<>();
+        start(node, List.of());
+    }
+
+    /** Starts a node with further options, which last until it ends. */
+    void start(Node node, List<String> further) throws IOException {
+        List<String> options = new ArrayList<>(further);
         if (setup.isCluster()) {
             String cluster = members.stream()
                     .map(member -> member.name() + "=" + member.address())
@@ -188,6 +193,11 @@ final class CrashServer {
 
     boolean hasTls() {
         return tls.isPresent();
+    }
+
+    /** Adds an option such as {@code session-ttl=3s} to a URI of this server. */
+    String withOption(String uri, String option) {
+        return uri + (hasTls() ? "&" : "?") + option;
     }
 
     TextConnection connectText(Node node) throws IOException {

@@ -89,6 +89,11 @@ final class FaultyDisk {
     /** Ends all faults. */
     void repair() {
         slowDown(USUAL_SYNC_MILLIS);
+        release();
+    }
+
+    /** Ends the trap. The disk keeps its speed. */
+    void release() {
         trap(Call.NONE, "");
     }
 

@@ -40,10 +40,7 @@ final class MemberAccidents {
             round.patience().await("the end of an interrupted change of the leader", transfer::isDone);
             interruption = " after kill -9 of " + victim + " during the first attempt";
         }
-        round.patience().run(next + " as the leader", () -> {
-            round.stir();
-            server.ask(admin -> admin.lead(next.name()));
-        });
+        round.makeLeader(next);
         return "moved the leadership from " + former + " to " + next + interruption;
     }
 

@@ -115,7 +115,7 @@ final class ProcessAccidents {
                 connection.resetOnClose();
             }
         });
-        String uri = server.uri() + (server.hasTls() ? "&" : "?") + "session-ttl=3s";
+        String uri = server.withOption(server.uri(), "session-ttl=3s");
         round.patience().run("a lock of a client process", () -> holdAndDie(uri, "dead-" + round.number()));
         round.awaitGrant("dead-text");
         round.awaitGrant("dead");

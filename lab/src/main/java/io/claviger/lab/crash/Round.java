@@ -76,6 +76,13 @@ record Round(int number, CrashServer server, CrashLoad load, Random random) {
         FreeLock.awaitGrant(server.uri(), name + "-" + number, patience());
     }
 
+    void makeLeader(Node node) throws IOException, InterruptedException {
+        patience().run(node + " as the leader", () -> {
+            stir();
+            server.ask(admin -> admin.lead(node.name()));
+        });
+    }
+
     /** Gives the other nodes the time to elect a leader. They may be unable to, if a disk among them hangs. */
     void allowElection() throws IOException, InterruptedException {
         long lost = System.nanoTime();

@@ -1,6 +1,7 @@
 package io.claviger.lab.crash;
 
 import io.claviger.LockClient;
+import io.claviger.client.RemoteAdmin;
 import io.claviger.lab.crash.FaultyDisk.Call;
 import io.claviger.lab.crash.FaultyDisk.Errno;
 import java.io.IOException;
@@ -20,6 +21,12 @@ final class SnapshotAccidents {
     private static final int ATTEMPTS = 8;
 
     private static final long REACH_MILLIS = 12_000;
+
+    /** With such a disk, a node applies a long log in several steps, and has the time for a snapshot between them. */
+    private static final int SLOW_SYNC_MILLIS = 150;
+
+    /** The time in which a new leader's first call reaches a node. */
+    private static final long FIRST_CALL_MILLIS = 500;
 
     /** The work of a node. With SEND, the step is the leader's, and the node is the follower that waits for it. */
     private enum Work {
@@ -61,6 +68,7 @@ final class SnapshotAccidents {
         KILL,
         KILL_LEADER,
         FREEZE_LEADER,
+        NEW_LEADER,
         HANGING_DISK,
         FULL_DISK,
         FAILING_DISK
@@ -95,10 +103,24 @@ final class SnapshotAccidents {
         return cases;
     }
 
-    /** Interrupts three snapshots. The states are compared in between, because the next download would hide a difference. */
+    /** Interrupts three snapshots. */
     String interrupt(Round round) throws IOException, InterruptedException {
+        return interrupt(round, List.of(others.next(), downloads.next(), downloads.next()));
+    }
+
+    /** Changes the leader when a download is complete, but not yet loaded. The node then has a snapshot that no leader knows of. */
+    static String cancelDownloads(Round round) throws IOException, InterruptedException {
+        return interrupt(
+                round,
+                List.of(
+                        new Case(Work.RECEIVE, Step.RENAME, Interruption.NEW_LEADER),
+                        new Case(Work.RECEIVE, Step.SYNC_RENAME, Interruption.NEW_LEADER)));
+    }
+
+    /** Compares the states in between, because the next download would hide a difference. */
+    private static String interrupt(Round round, List<Case> cases) throws IOException, InterruptedException {
         List<String> done = new ArrayList<>();
-        for (Case next : List.of(others.next(), downloads.next(), downloads.next())) {
+        for (Case next : cases) {
             if (!done.isEmpty()) {
                 round.server().awaitAll();
                 NodeStates.compare(round.server(), round.load()::violation);
@@ -151,7 +173,7 @@ final class SnapshotAccidents {
                 client.keyValues().delete(Round.FILLER);
             }
         });
-        if (round.random().nextInt(4) > 0) {
+        if (round.random().nextInt(4) > 0 || accident.interruption() == Interruption.NEW_LEADER) {
             // The other followers keep their logs. So a new leader sends entries instead of its snapshot.
             round.server().members().stream()
                     .filter(other -> !other.equals(leader) && !other.equals(node))
@@ -209,6 +231,13 @@ final class SnapshotAccidents {
                 round.allowElection();
                 round.thaw(leader);
             }
+            case NEW_LEADER -> {
+                round.makeLeader(round.oneOf(round.server().members().stream()
+                        .filter(other -> !other.equals(leader) && !other.equals(node))
+                        .toList()));
+                Thread.sleep(FIRST_CALL_MILLIS);
+                catchUpSlowly(round, node);
+            }
             case HANGING_DISK -> Thread.sleep(ProcessAccidents.millis(round));
             case FULL_DISK -> fail(round, held, Errno.ENOSPC);
             case FAILING_DISK -> {
@@ -216,6 +245,21 @@ final class SnapshotAccidents {
                 fail(round, held, Errno.EIO);
             }
         }
+    }
+
+    /** Lets a held node continue, while the others still keep their logs. */
+    private static void catchUpSlowly(Round round, Node node) throws IOException, InterruptedException {
+        node.disk().slowDown(SLOW_SYNC_MILLIS);
+        node.disk().release();
+        round.patience()
+                .hope(
+                        REACH_MILLIS,
+                        () -> round
+                                .patience()
+                                .get("the list of nodes", () -> round.server().ask(RemoteAdmin::nodeDetails))
+                                .stream()
+                                .anyMatch(row -> row.name().equals(node.name())
+                                        && row.lag().orElse(1) == 0));
     }
 
     private static void fail(Round round, Node node, Errno error) throws InterruptedException {
