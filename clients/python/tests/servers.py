@@ -57,8 +57,8 @@ def python(code, *arguments, first="", **variables):
 
 
 def recipe(file):
-    """Returns the example of docs/python.md whose first line names a file."""
-    page = (ROOT / "docs/python.md").read_text(encoding="utf-8")
+    """Returns the example of the manual whose first line names a file."""
+    page = "".join((ROOT / "docs" / each).read_text("utf-8") for each in ("python.md", "reference/python-details.md"))
     return re.search(f"```python\n# {re.escape(file)}\n(.*?)```", page, re.DOTALL)[1]
 
 

@@ -2,10 +2,13 @@
 
 import asyncio
 import contextlib
+import datetime
 import time
 
 import claviger
 import pytest
+from claviger import _start
+from claviger._store import Store
 from servers import LIMIT, Server, command, reserved_port, until
 
 
@@ -51,6 +54,95 @@ def test_a_single_try_does_not_wait_for_a_server_that_has_gone(proxy, name, thre
             with pytest.raises(claviger.UnavailableError, match=cause):
                 tried.result(LIMIT)
         proxy("heal")
+
+
+def test_L10_a_connection_that_died_in_silence_costs_no_call(server, proxy, name, threads):
+    calls = [
+        lambda client: client.lock(name + "a").try_acquire().release(),
+        lambda client: client.lock(name + "b", timeout=1).acquire().release(),
+        lambda client: client.lock(name + "c").locked(),
+        lambda client: client.pool(name + "d", ["a"]).try_acquire().release(),
+        lambda client: client.once(name + "e", "v1", timeout=0).run(lambda _: None),
+    ]
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(claviger.connect(proxy.url, connect_timeout=LIMIT)) for _ in calls]
+        for client in clients:
+            client.records.get(name)
+        proxy("dropIdle", 0)
+        for called in [threads.submit(call, client) for call, client in zip(calls, clients)]:
+            called.result(LIMIT)
+
+
+@pytest.fixture
+def away(proxy, monkeypatch):
+    """A client with short default timeouts, whose server is not reachable."""
+    monkeypatch.setattr("claviger._settings.CONNECT_TIMEOUT", 0.05)
+    proxy("refuse")
+    with claviger.connect(proxy.url) as client:
+        yield client
+
+
+def _times(gap):
+    now = datetime.datetime.now(datetime.timezone.utc).replace(microsecond=0)
+    return now, now + datetime.timedelta(seconds=gap)
+
+
+def test_O8_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, caplog):
+    async def work(attempt):
+        return attempt.key
+
+    jobs = [away.once_at(name, *_times(3600)), away.once_per(name + "a", "month", zone=datetime.timezone.utc)]
+    runs = [threads.submit(jobs[0].run, lambda attempt: attempt.key), threads.submit(asyncio.run, jobs[1].run_async(work))]
+    until(lambda: caplog.text.count("goes on trying") == 2)
+    proxy("heal")
+    assert [each.result(LIMIT).text for each in runs] == [job.key for job in jobs]
+
+
+def test_O8_a_start_gives_up_at_its_next_time_after_an_hour_or_at_a_limit(away, proxy, name, threads, monkeypatch):
+    def fails(job):
+        assert isinstance(threads.submit(job.run, pytest.fail).exception(LIMIT), claviger.UnavailableError)
+
+    fails(away.once_at(name, *_times(1)))
+    fails(away.once_at(name, *_times(3600), timeout=3600))
+    fails(away.once(name, "v1"))
+    for limit in {"connect_timeout": 0.05}, {"reconnect_timeout": 45.0}:
+        fails(claviger.connect(proxy.url, **limit).once_at(name, *_times(3600)))
+    monkeypatch.setattr(_start, "MAX_OUTAGE", 0.1)
+    fails(away.once_at(name, *_times(3600)))
+
+
+def test_a_shutdown_ends_a_start_that_waits_for_a_server(away, name, threads, caplog):
+    waiting = threads.submit(away.once_at(name, *_times(3600)).run, pytest.fail)
+    until(lambda: "goes on trying" in caplog.text)
+    away.close()
+    assert isinstance(waiting.exception(LIMIT), claviger.RejectedError)
+
+
+def test_O3_an_outage_before_the_task_uses_no_attempt(client, name, monkeypatch):
+    def unanswered(store, key, value, *more, put=Store.put):
+        version = put(store, key, value, *more)
+        if value.startswith(b"format=1&state=running") and not failed:
+            failed.append(key)
+            fail()
+        return version
+
+    def fail(*_):
+        raise claviger.UnavailableError("no answer", maybe_applied=True)
+
+    failed = []
+    monkeypatch.setattr(Store, "put", unanswered)
+    monkeypatch.setattr(Store, "delete", fail)
+    assert client.once_at(name, *_times(3600), attempts=1).run(lambda attempt: str(attempt.number)).text == "1" and failed
+
+
+def test_short_locks_open_no_connections_of_their_own(client, name, monkeypatch):
+    opened = []
+    connect = claviger._sockets.Socket.connect
+    monkeypatch.setattr("claviger._sockets.Socket.connect", lambda *more: opened.append(1) or connect(*more))
+    for _ in range(10):
+        with client.lock(name):
+            time.sleep(0.1)
+    assert len(opened) < 8
 
 
 def _survives(client, name, threads, server, fault, native_url):

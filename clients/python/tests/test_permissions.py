@@ -21,7 +21,7 @@ def connect(tmp_path_factory):
         for name, rules in IDENTITIES.items():
             print(f"{name}:\n  passwords: ['sha256:{hashlib.sha256(name.encode()).hexdigest()}']\n  {rules}", file=file)
     with Server(folder, "--access-file", folder / "access.yaml") as server:
-        yield lambda name: claviger.connect(server.ready().url, password=name, connect_timeout=LIMIT)
+        yield lambda name, **more: claviger.connect(server.ready().url, password=name, connect_timeout=LIMIT, **more)
 
 
 def test_S14_a_missing_role_is_never_busy_or_absent(connect):
@@ -66,3 +66,13 @@ def test_O13_the_role_lock_is_enough_for_the_summary_of_a_job(connect):
     with connect("worker") as client:
         client.once_per("jobs/daily", "day").run(lambda _: None)
         assert "succeeded" in client.records.get(".claviger/once/jobs/daily/ ").text
+
+
+def test_a_refused_password_is_read_again_from_its_file(connect, tmp_path):
+    file = tmp_path / "password"
+    file.write_text("outdated")
+    with connect(None, password_file=file) as client:
+        with pytest.raises(claviger.AccessDeniedError, match=f"refuses the password in {file}"):
+            next(client.watch("jobs/a"))
+        file.write_text("worker")
+        assert next(client.watch("jobs/a")).holders == ()

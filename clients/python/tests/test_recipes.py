@@ -1,7 +1,6 @@
 """Runs the recipes of docs/python.md with their frameworks."""
 
 import contextlib
-import datetime
 import http.client
 import os
 import re
@@ -9,16 +8,14 @@ import signal
 import subprocess
 import sys
 
+import claviger
 import pytest
-from claviger.testing import MemoryServer
 from servers import LIMIT, PACKAGE, environment, recipe, reserved_port, until
 
 pytestmark = pytest.mark.recipe
 
 SHOP = """
 import asyncio, os, time
-
-REPORT_SCHEDULE = 0.5
 
 def note(line):
     with open("notes", "a") as file:
@@ -31,6 +28,9 @@ def refresh():
 
 def report():
     note("report")
+    while not os.path.exists("go"):
+        time.sleep(0.05)
+    note("reported")
 
 async def pay(number, token):
     note("begins")
@@ -55,7 +55,7 @@ broker_transport_options = {"data_folder_in": "queue", "data_folder_out": "queue
 @pytest.fixture
 def run(server, tmp_path):
     """Starts a module beside the recipes, and returns a function that reads its log."""
-    for file in "tasks.py", "api.py", "wsgi.py":
+    for file in "tasks.py", "scheduler.py", "api.py", "wsgi.py":
         (tmp_path / file).write_text(recipe(file))
     (tmp_path / "shop.py").write_text(SHOP)
     (tmp_path / "celeryconfig.py").write_text(BROKER)
@@ -78,6 +78,7 @@ def run(server, tmp_path):
                     **options,
                 )
             )
+        start.last = started[-1]
         return log.read_text
 
     yield start
@@ -101,38 +102,105 @@ def call(listener, method, path):
         return response.status, response.read()
 
 
+# Beat catches up with a run that it has missed, so the test need not wait for the night.
+MISSED = """
+import datetime
+app.conf.beat_schedule["report"]["last_run_at"] = app.now() - datetime.timedelta(days=9)
+"""
+
+RETRYING = """
+import time
+
+@app.task(bind=True)
+@client.lock("retrying").skip_if_taken
+def retrying(self):
+    shop.note(f"try {self.request.retries}")
+    if not self.request.retries:
+        try:
+            self.retry(countdown=0)
+        finally:
+            shop.refresh()
+"""
+
+ALONE = "--without-mingle", "--without-gossip", "--without-heartbeat"
+
+
+@pytest.fixture
+def forgotten(client):
+    for record in client.records.list(".claviger/once/report/"):
+        client.records.delete(record.key)
+
+
+def runs(client):
+    return [each.key.rpartition("/")[2] for each in client.records.list(".claviger/once/report/") if each.key[-1] != " "]
+
+
 @pytest.mark.parametrize("pool", ["prefork", "gevent"])
-def test_celery_skips_a_running_task_and_reports_once_for_two_beats(run, client, server, tmp_path, pool):
-    client.once_per("report", "day", zone=datetime.timezone.utc).forget()
+def test_celery_skips_a_running_task_but_no_retry(run, server, tmp_path, pool):
+    (tmp_path / "tasks.py").write_text(recipe("tasks.py") + RETRYING)
     celery, notes = ("celery", "-A", "tasks"), (tmp_path / "notes").read_text
-    alone = "--without-mingle", "--without-gossip", "--without-heartbeat"
-    log = run(*celery, "worker", "-P", pool, "-c", "3", "-l", "info", *alone)
+    log = run(*celery, "worker", "-P", pool, "-c", "4", "-l", "info", *ALONE)
     for _ in range(2):
         run(*celery, "call", "tasks.refresh")
     until(lambda: re.search(r"tasks.refresh\S* succeeded", log()))
-    assert notes() == "refresh\n" and not server.is_free("refresh")
+    assert until(notes) == "refresh\n" and not server.is_free("refresh")
+    run(*celery, "call", "tasks.retrying")
+    until(lambda: server.waiters("retrying"))
     (tmp_path / "go").touch()
-    until(lambda: server.is_free("refresh"))
-    beats = [run(*celery, "beat", "-l", "info", "-s", f"schedule{number}") for number in range(2)]
-    until(lambda: all("Sending due task" in beat() for beat in beats))
-    until(lambda: len(re.findall(r"tasks.report\S* succeeded", log())) >= 4)
-    days = [day for day in client.records.list(".claviger/once/report/") if re.search(r"/\d{4}-\d\d-\d\d$", day.key)]
-    assert notes().count("report") == len(days) >= 1
+    until(lambda: "try 1" in notes() and server.is_free("refresh"))
     assert "Traceback" not in log()
 
 
-def test_a_lock_above_a_task_of_celery_is_refused():
-    import celery
+def test_celery_reports_once_for_two_beats_and_finishes_after_term(run, client, forgotten, tmp_path):
+    from celery.schedules import crontab
 
-    lock, app = MemoryServer().connect().lock("refresh"), celery.Celery(broker="memory://")
-    for decorator in lock, lock.skip_if_taken:
-        for task in app.task, app.task(bind=True), celery.shared_task:
-            with pytest.raises(TypeError, match="without the lock. Write the lock below @app.task"):
+    (tmp_path / "tasks.py").write_text(recipe("tasks.py") + MISSED)
+    celery, notes = ("celery", "-A", "tasks"), (tmp_path / "notes").read_text
+    before = claviger.planned_times(crontab(minute=0, hour=3, day_of_week="mon-fri"))[0]
+    log, worker = run(*celery, "worker", "-c", "2", "-l", "info", *ALONE), run.last
+    for number in range(2):
+        run(*celery, "beat", "-l", "info", "-s", f"schedule{number}")
+    until(lambda: "Retry in 5s: LockBusyError" in log() and notes())
+    worker.terminate()
+    until(lambda: "Warm shutdown" in log())
+    (tmp_path / "go").touch()
+    assert worker.wait(LIMIT) == 0 and notes() == "report\nreported\n"
+    assert runs(client) == [before.strftime("%Y-%m-%dT03:00Z")]
+    assert "state=succeeded" in client.records.get(f".claviger/once/report/{runs(client)[0]}").text
 
-                @decorator
-                @task
-                def refresh(*_):
-                    pass
+
+def start_schedulers(run, tmp_path, fields):
+    code, replaced = re.subn(r"CronTrigger\(.*\)", f"CronTrigger({fields}, timezone='UTC')", recipe("scheduler.py"))
+    assert replaced == 1
+    (tmp_path / "scheduler.py").write_text(code)
+    return [(run("scheduler"), run.last)[1] for _ in range(2)]
+
+
+def test_apscheduler_runs_each_planned_time_once_despite_jitter(run, client, forgotten, tmp_path):
+    (tmp_path / "go").touch()
+    schedulers = start_schedulers(run, tmp_path, "second='*/3', jitter=2")
+    until(lambda: len(runs(client)) >= 4)
+    for each in schedulers:
+        each.terminate()
+    assert [each.wait(LIMIT) for each in schedulers] == [0, 0]
+    assert (tmp_path / "notes").read_text() == "report\nreported\n" * len(runs(client))
+    assert all(int((key[17:-1] or "0")) % 3 == 0 for key in runs(client))
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_apscheduler_finishes_its_job_and_withdraws_its_stand_by(run, client, server, forgotten, tmp_path, number):
+    schedulers = start_schedulers(run, tmp_path, "second='*/5'")
+    until(lambda: (tmp_path / "notes").read_text() and server.waiters("report"))
+    label = server.state("report")["holders"][0]["client"]["label"]
+    holder, stand_by = sorted(schedulers, key=lambda each: f" pid {each.pid} " not in label)
+    until(lambda: any(f" pid {stand_by.pid} " in each["client"]["label"] for each in server.state("report")["waiters"]))
+    for each in schedulers:
+        each.send_signal(number)
+    assert stand_by.wait(LIMIT) == 0 and holder.poll() is None
+    until(lambda: not server.waiters("report"))
+    (tmp_path / "go").touch()
+    assert holder.wait(LIMIT) == 0 and (tmp_path / "notes").read_text() == "report\nreported\n"
+    assert "state=succeeded" in client.records.get(f".claviger/once/report/{runs(client)[0]}").text
 
 
 def test_fastapi_pays_in_turn_and_answers_409_for_a_busy_lock(run, client, listener, threads, tmp_path):

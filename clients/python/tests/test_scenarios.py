@@ -107,3 +107,5 @@ def test_a_scenario(scenario, server, proxy, client, name, loop):
         for line in [*scenario[1:], "proxy heal"]:
             print(line)
             steps.perform(*line.split())
+        for each in proxied, client:
+            each.close(timeout=0)

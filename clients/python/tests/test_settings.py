@@ -1,5 +1,6 @@
 """URLs, variables, TLS, passwords and wrong arguments."""
 
+import datetime
 import http.server
 import math
 import threading
@@ -107,6 +108,8 @@ def test_tls_a_client_certificate_and_a_password(tmp_path, name, monkeypatch):
                 lock()
         with pytest.raises(claviger.UnavailableError, match="not trusted"):
             lock(tls=True)
+        with pytest.raises(claviger.UnavailableError, match="not trusted"):
+            claviger.connect(url, tls=True).once_per(name, "month", zone=datetime.timezone.utc).run(pytest.fail)
         with pytest.raises(claviger.UnavailableError, match="client certificate"):
             lock(tls_ca=tmp_path / "ca.pem", connect_timeout=0.5)
 
@@ -151,3 +154,12 @@ def test_a_proxy_of_the_environment_gets_nothing(server, stranger, name, start):
         "claviger.connect(sys.argv[1]).lock(sys.argv[2]).acquire()", server.url, name, no_proxy="", **proxies
     )
     assert holder.wait(LIMIT) == 0 and not stranger.paths
+
+
+def test_a_lazy_client_needs_its_settings_only_for_a_call(server, name, monkeypatch):
+    with claviger.connect(lazy=True) as client:
+        locked = client.lock(name)(lambda: repr(client))
+        with pytest.raises(ValueError, match="CLAVIGER_URL"):
+            locked()
+        monkeypatch.setenv("CLAVIGER_URL", server.url)
+        assert str(server.port) in locked()

@@ -24,6 +24,7 @@ from ._lease import Lease
 from ._lock import Lock
 from ._loss import LossEvent
 from ._once import Attempt, Once, Outcome
+from ._planned import planned_times
 from ._pool import Pool, PoolLease
 from ._records import Records
 from ._store import Record
@@ -54,4 +55,5 @@ __all__ = [
     "Watch",
     "changes",
     "connect",
+    "planned_times",
 ]

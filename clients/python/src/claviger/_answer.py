@@ -5,11 +5,14 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Mapping
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ._clock import Instant
 from ._errors import AccessDeniedError, RejectedError
 from ._url import Server
+
+if TYPE_CHECKING:
+    from ._sockets import Tether
 
 NOTHING = "Nothing was changed"
 PERHAPS = "The change perhaps happened"
@@ -28,13 +31,15 @@ class Call(NamedTuple):
     """A part of the path that no message may show."""
     perhaps: str = PERHAPS
     """The end of the error's message if the call may have taken effect."""
+    tether: Tether | None = None
+    """Lets a watch end its call. Such a call also deals with an overloaded server by itself."""
 
     def __repr__(self) -> str:
         return f"<Call {self.method}>"
 
 
 class Answer:
-    __slots__ = ("_fields", "body", "etag", "repeated", "sent", "server", "status")
+    __slots__ = ("_fields", "body", "etag", "password_file", "repeated", "sent", "server", "status")
 
     def __init__(self, server: Server, status: int, body: bytes, etag: str, sent: Instant, repeated: bool) -> None:
         self.server, self.status, self.body, self.etag = server, status, body, etag
@@ -42,6 +47,8 @@ class Answer:
         """The time just before this copy of the call was sent. Validity counts from it."""
         self.repeated = repeated
         """Whether an earlier copy of the call may have reached a server."""
+        self.password_file: str | None = None
+        """The source of the password that the server has refused."""
         self._fields: dict[str, object] | None = None
 
     @property
@@ -67,13 +74,16 @@ class Answer:
     @property
     def reason(self) -> str:
         if self.code:
-            return self.text("message").rstrip(".") or self.code
+            # The errors of this package end with their own statement about the effect.
+            return self.text("message").rstrip(".").removesuffix(f". {NOTHING}") or self.code
         return self.text("error").rstrip(".") or f"HTTP status {self.status}"
 
     def refusal(self, failed: str, *, changes: bool = False) -> RejectedError:
         """Returns the error for an answer that the caller does not expect. `failed` begins its message."""
         kind = AccessDeniedError if self.status in (401, 403) else RejectedError
-        if self.status == 401:
+        if self.status == 401 and self.password_file is not None:
+            cause = f"{self.server} refuses the password in {self.password_file}. Write the current one there"
+        elif self.status == 401:
             cause = f"{self.server} needs the right password. Pass password_file=, or set CLAVIGER_PASSWORD_FILE"
             if os.environ.get("CLAVIGER_LOCK") and not any(os.environ.get(name) for name in _PASSWORD_VARIABLES):
                 cause += ". This program is within a job, for which claviger run has removed CLAVIGER_PASSWORD"
@@ -87,4 +97,5 @@ class Answer:
                 " Check that the URL names the HTTP port of a current 'claviger serve'"
             )
         maybe = changes and (self.repeated or self.status < 300 or self.status == 500)
-        return kind(f"{failed}: {cause}. {PERHAPS if maybe else NOTHING}", code=self.code, maybe_applied=maybe)
+        effect = f". {PERHAPS}" if maybe else "" if NOTHING in cause else f". {NOTHING}"
+        return kind(f"{failed}: {cause}{effect}", code=self.code, maybe_applied=maybe)

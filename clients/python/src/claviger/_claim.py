@@ -6,9 +6,11 @@ import abc
 from collections.abc import Callable
 from typing import Protocol
 
+from . import _native
 from ._loss import Validity
-from ._pending import Pending
+from ._pending import Pending, caller
 from ._process import Share
+from ._shutdown import enclosing_job
 
 
 class Epilogue(Protocol):
@@ -32,8 +34,21 @@ class Claim(abc.ABC):
     token: int
     validity: Validity
     """Like the token, it exists once the request is granted."""
+    part_of: Claim | None = None
+    """The request for a pool that has made this one."""
+    is_ending = False
+    in_block = False
+    """Whether the end of a block will release the lock."""
+    blocks_owner = False
+    """Whether its owner stays within that block. A generator can leave it, and continue in another thread."""
+    keeps_minimum = True
+    """Whether the minimum hold time outlasts the release."""
 
     def __init__(self, share: Share) -> None:
+        self.owner = id(caller())
+        """Identifies the thread, task or greenlet that has asked, without keeping it alive."""
+        self.thread = _native.thread_id()
+        self.enclosing_job = enclosing_job.get()
         self.share = share
         self.workers = share.workers
         self.submit = share.workers.submit
@@ -47,8 +62,17 @@ class Claim(abc.ABC):
         self.is_released = False
         """Whether the application has done so."""
 
+    @property
+    def whole(self) -> Claim:
+        """The request that the application sees."""
+        return self.part_of or self
+
     @abc.abstractmethod
     def start(self) -> None: ...
+
+    @abc.abstractmethod
+    def refuse(self) -> None:
+        """Withdraws the request because its client closes, unless it is granted."""
 
     @abc.abstractmethod
     def end(self, unused: bool = False) -> None:

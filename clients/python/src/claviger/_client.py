@@ -3,23 +3,27 @@
 from __future__ import annotations
 
 import datetime
+import functools
 import ssl
 from collections.abc import Callable, Iterable, Sequence
-from typing import Literal
+from typing import Any, Literal, TypeVar
 
-from . import _arguments, _background, _mistakes, _occurrences, _settings
+from . import _arguments, _background, _mistakes, _names, _occurrences, _settings
 from ._arguments import MAX_NAME_LENGTH, Duration
 from ._lease import Lease, check_callback
-from ._lock import Lock
+from ._lock import Lock, Lockable
 from ._once import DEFAULT_ATTEMPTS, Once
 from ._pool import Pool, PoolLease
 from ._process import RELEASE_TIMEOUT, Shares
 from ._records import Records
 from ._request import Terms
+from ._shutdown import CLOSE_TIMEOUT
 from ._values import FileName
 from ._watch import Watch
 from ._watched import WatchedLocks
 from .changes import LockChange
+
+L = TypeVar("L", bound=Lockable[Any])
 
 DEFAULT_TTL = 30.0
 MAX_TTL = 604_800
@@ -38,6 +42,7 @@ def connect(
     label: str | None = None,
     connect_timeout: Duration | None = None,
     reconnect_timeout: Duration = _settings.RECONNECT_TIMEOUT,
+    lazy: bool = False,
 ) -> Client:
     """Returns a client. It does not block: the first call opens a connection.
 
@@ -48,6 +53,7 @@ def connect(
     label: how others see this client. The default names the user, the host, the process and the program.
     connect_timeout: how long calls are repeated until a server has answered for the first time. The default is 5 s.
     reconnect_timeout: how long they are repeated after that, for example during a restart.
+    lazy: read the settings and their files at the first call. A build can then import the module without them.
     """
     arguments = {
         "password": password,
@@ -60,7 +66,8 @@ def connect(
         "connect_timeout": connect_timeout,
         "reconnect_timeout": reconnect_timeout,
     }
-    settings = _settings.read(url, arguments)
+    read = functools.partial(_settings.read, url, arguments)
+    settings = read if _arguments.flag("lazy", lazy) else read()
     if _background.STARTS_EARLY:
         _background.workers()
     return Client(Shares(settings))
@@ -90,6 +97,7 @@ class Client:
         mode: Literal["read", "write"] | None = None,
         actor: str | None = None,
         on_lost: Callable[[Lease], object] | None = None,
+        template: bool | None = None,
     ) -> Lock:
         """Describes a lock, for `with` and `async with`. Durations are seconds or timedeltas.
 
@@ -101,9 +109,11 @@ class Client:
         mode: the side of a reader-writer lock.
         actor: the name of the job. The server refuses a request that would deadlock with other named jobs.
         on_lost: a callback, as for `Lease.on_lost`.
+        template: True lets a decorator fill a name such as "account/{account_id}" from the arguments of each call.
+            False takes such a name as it is, without a warning.
         """
         terms = _terms(name, ttl, at_least, at_most, actor, on_lost, _kind(capacity, permits, mode))
-        return Lock(self._shares, terms, _arguments.timeout(timeout), on_lost)
+        return _with_template(Lock(self._shares, terms, _arguments.timeout(timeout), on_lost), template)
 
     def pool(
         self,
@@ -116,13 +126,14 @@ class Client:
         at_most: Duration | None = None,
         actor: str | None = None,
         on_lost: Callable[[PoolLease], object] | None = None,
+        template: bool | None = None,
     ) -> Pool:
         """Describes a pool of up to 256 items, such as GPUs. Each holder gets the first free one, as `lease.item`.
 
         While the pool is in use, all callers must name the same items. The other arguments are those of `lock`.
         """
         terms = _terms(name, ttl, at_least, at_most, actor, on_lost, {})
-        return Pool(self._shares, terms, _arguments.timeout(timeout), on_lost, items)
+        return _with_template(Pool(self._shares, terms, _arguments.timeout(timeout), on_lost, items), template)
 
     def once(
         self,
@@ -139,7 +150,7 @@ class Client:
         `timeout`, `ttl` and `at_most` are those of the job's lock, which has the job's name.
         """
         key = _arguments.text("key", key, MAX_NAME_LENGTH)
-        job = Once(self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most), self._shares, lambda: key, attempts)
+        job = Once(self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most), self._shares, key, attempts)
         _mistakes.check_key(name, key)
         return job
 
@@ -154,25 +165,21 @@ class Client:
         ttl: Duration = DEFAULT_TTL,
         at_most: Duration | None = None,
         watched: bool = True,
+        tolerance: Duration | None = None,
     ) -> Once:
         """Like `once`, with the current period as the key. Hours are in UTC, the rest in `zone` or the process's.
 
         watched: False for a job that need not run in every period. Metrics and `claviger once check` leave it out.
+        tolerance: the job is overdue only this long after the end of the next period.
         """
         unit = _arguments.text("period", period, MAX_NAME_LENGTH).strip().lower()
         if unit not in _occurrences.RETENTIONS:
             raise ValueError(f"period must be hour, day, week or month, but it is {period!r}")
         if zone is not None and not isinstance(zone, datetime.tzinfo):
             raise TypeError(f"zone must be a tzinfo such as ZoneInfo('Europe/Paris'), not {type(zone).__name__}")
-
-        def current() -> _occurrences.Occurrence:
-            if zone is None and unit != "hour":
-                _mistakes.check_zone(name)
-            now = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=self._shares.skipped())
-            return _occurrences.of_period(unit, now, zone)
-
+        periods = _occurrences.Period(unit, zone, _occurrences.tolerance(tolerance))
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        return Once(lock, self._shares, current, attempts, watched)
+        return Once(lock, self._shares, periods, attempts, watched)
 
     def once_at(
         self,
@@ -185,15 +192,19 @@ class Client:
         ttl: Duration = DEFAULT_TTL,
         at_most: Duration | None = None,
         watched: bool = True,
+        tolerance: Duration | None = None,
     ) -> Once:
         """Like `once_per`, for a time of the caller's scheduler. It has the keys of `claviger run --once-per SCHEDULE`.
 
         scheduled: the time for which the run was planned, with a time zone. It must be the same on all hosts.
         next: the time of the following run. A call waits until then at most, and the job is overdue soon afterwards.
+        tolerance: how late a run may start, for example with jitter. The default is 5 minutes, or half of the gap.
+
+        `claviger.planned_times` finds both times for APScheduler and Celery.
         """
-        occurrence = _occurrences.at(scheduled, next)
+        occurrence = _occurrences.at(scheduled, next).tolerating(_occurrences.tolerance(tolerance))
         lock = self.lock(name, timeout=timeout, ttl=ttl, at_most=at_most)
-        return Once(lock, self._shares, lambda: occurrence, attempts, watched)
+        return Once(lock, self._shares, occurrence, attempts, watched)
 
     def watch(self, name: str) -> Watch[LockChange]:
         """Yields a snapshot of a lock's holders, and then their changes. For `for` and `async for`.
@@ -206,14 +217,27 @@ class Client:
         """Like `watch`, for all locks whose names begin with a prefix."""
         return Watch(self._shares, WatchedLocks("prefix", prefix))
 
-    def close(self) -> None:
-        """Withdraws this process's requests and releases its locks, whose holders see a loss. Blocks for at most 5 s.
+    def close(self, timeout: Duration | None = CLOSE_TIMEOUT) -> None:
+        """Lets this process's running work finish, and then releases its locks and withdraws its requests.
 
-        The exit of the interpreter does the same. A second call does nothing.
+        Watches end at once, and so do jobs that wait for their lock. Running work can still take locks and use records.
+        After `timeout`, it is asked to stop as after a loss, but its lock stays taken until its block ends. A lease of
+        `acquire()` is released then, and the caller's own as soon as no other work runs. None has no limit.
+
+        It blocks until then, and for up to 5 s more if no server answers. Within running work, as in a signal handler
+        or an event loop, it returns at once. A second call only waits.
         """
-        closing = self._shares.close()
+        seconds = _arguments.timeout(timeout)
+        closing = self._shares.close(seconds, blocks_thread=True)
         if closing is not None:
-            closing.wait(RELEASE_TIMEOUT)
+            closing.wait(seconds + RELEASE_TIMEOUT)
+
+    async def close_async(self, timeout: Duration | None = CLOSE_TIMEOUT) -> None:
+        """Like `close`, for a coroutine. It also waits for the work of other tasks."""
+        seconds = _arguments.timeout(timeout)
+        closing = self._shares.close(seconds, blocks_thread=False)
+        if closing is not None:
+            await closing.wait_async(seconds + RELEASE_TIMEOUT)
 
     def __enter__(self) -> Client:
         return self
@@ -225,15 +249,23 @@ class Client:
         return self
 
     async def __aexit__(self, *_: object) -> None:
-        closing = self._shares.close()
-        if closing is not None:
-            await closing.wait_async(RELEASE_TIMEOUT)
+        await self.close_async()
 
     def __reduce__(self) -> str:
         raise TypeError("a Client cannot be copied or pickled. Call claviger.connect() in the other process")
 
     def __repr__(self) -> str:
+        if not self._shares.has_settings:
+            return "<Client, lazy>"
         return f"<Client of {', '.join(map(str, self._shares.settings.servers))}>"
+
+
+def _with_template(lock: L, template: object) -> L:
+    if template is not None:
+        lock._is_template = _arguments.flag("template", template)
+    elif "{" in lock.name:
+        _names.check_literal(lock.name)
+    return lock
 
 
 def _terms(

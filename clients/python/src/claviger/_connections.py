@@ -8,9 +8,11 @@ from __future__ import annotations
 
 import base64
 import collections
+import contextlib
 from http.client import HTTPConnection, HTTPException, HTTPResponse, IncompleteRead  # Not the replacements of a VCR.py cassette.
 from typing import Protocol
 
+from . import _values
 from ._answer import Answer, Call
 from ._clock import Instant, steady
 from ._settings import Settings
@@ -28,14 +30,22 @@ _RESERVED_SECONDS = 0.5
 _MAX_BODY_BYTES = 64 << 20
 # Python 3.9 clears a buffer of the size that a read asks for.
 _PART_BYTES = 64 << 10
+# A server of 0.2.0 without room closes the connection in the middle of an answer.
+_BROKEN_OFF = b'{"code": "overloaded", "message": "the answer of the server has broken off"}'
 
 
 class BrokenExchange(Exception):
     """A call has no answer."""
 
-    def __init__(self, cause: Exception, *, sent: bool) -> None:
+    def __init__(self, cause: Exception, *, sent: bool, was_idle: bool = False) -> None:
         super().__init__()
         self.cause, self.sent = cause, sent
+        self.was_idle = was_idle
+        """Whether the connection had been idle, so that a firewall may have dropped it."""
+
+
+class CutExchange(Exception):
+    """A watch has ended its call."""
 
 
 class Network(Protocol):
@@ -69,39 +79,64 @@ class Connections:
         self._open: set[_Connection] = set()
         self._closed = False
         self._reserved_until = 0.0
-        self._headers = {"User-Agent": "claviger-python"}
-        if settings.password is not None:
-            self._headers["Authorization"] = "Basic " + base64.b64encode(f":{settings.password}".encode()).decode()
+        self._password_file = settings.password_file
+        self._headers = _headers(settings.password)
+        self._read_password()  # A forked child may begin long after `connect`.
 
     def exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
-        idle, sent = self._idle[server], None
+        headers = self._headers
+        answer = self._exchange(server, call, timeout, repeated)
+        if answer.status == 401 and self._password_file is not None:
+            self._read_password()
+            if self._headers != headers:
+                answer = self._exchange(server, call, timeout, repeated)
+            answer.password_file = self._password_file
+        return answer
+
+    def _read_password(self) -> None:
+        if self._password_file is not None:
+            with contextlib.suppress(ValueError):  # The file is being replaced.
+                self._headers = _headers(_values.password_of_file("password_file", self._password_file))
+
+    def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer:
+        idle, sent, status = self._idle[server], None, 0
         # A waiting call leaves the last connection to renewals, in case the process cannot open another.
         leave = 1 if call.wait > SHORT_WAIT else 0
         if call.wait and steady() < self._reserved_until:
             leave = len(idle) + _MAX_IDLE
         connection = self._reused(idle, leave)
+        was_idle = connection is not None or call.wait > SHORT_WAIT
         try:
             if connection is None:
                 connection = _Connection(server, self._tls is not None)
                 self._open.add(connection)
                 connection.socket.connect(server, self._tls, timeout)
+            if call.tether is not None:
+                call.tether.tie(connection.socket)
             sent = Instant.now()
             path = f"{server.path}/api/v1/{call.path}"
             connection.http.request(call.method, path, call.body, {**self._headers, **call.headers})
             connection.socket.flush(timeout + call.wait)
             with connection.http.getresponse() as response:
+                status = response.status
                 body = _body(response)
+            _untie(call)
         except BaseException as failure:
-            if connection is not None:
-                self._discard(connection)
+            try:
+                _untie(call)
+            finally:
+                if connection is not None:
+                    self._discard(connection)
             if not isinstance(failure, (OSError, HTTPException)):
                 raise
+            if call.tether is not None and sent is not None and status == 200:
+                return Answer(server, 503, _BROKEN_OFF, "", sent, repeated)
             if sent is not None:
                 self._discard_all(idle)
             elif not call.wait:
                 # The calls of waiters would take each free connection before this call is repeated.
                 self._reserved_until = steady() + _RESERVED_SECONDS
-            raise BrokenExchange(failure, sent=sent is not None) from None
+            raise BrokenExchange(failure, sent=sent is not None, was_idle=was_idle and sent is not None) from None
         if connection.http.sock is None or len(idle) >= _MAX_IDLE:
             self._discard(connection)
         else:
@@ -146,6 +181,21 @@ class Connections:
     def _discard(self, connection: _Connection) -> None:
         connection.socket.disconnect()
         self._open.discard(connection)
+
+
+def _headers(password: str | None) -> dict[str, str]:
+    headers = {"User-Agent": "claviger-python"}
+    if password is not None:
+        headers["Authorization"] = "Basic " + base64.b64encode(f":{password}".encode()).decode()
+    return headers
+
+
+def _untie(call: Call) -> None:
+    """The end of a call that its watch has cut says nothing about the server."""
+    if call.tether is not None:
+        call.tether.tie(None)
+        if call.tether.is_cut:
+            raise CutExchange
 
 
 def _body(response: HTTPResponse) -> bytes:

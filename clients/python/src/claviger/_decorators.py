@@ -4,47 +4,57 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Callable, Generator
-from typing import Any
+from collections.abc import Callable, Generator, Mapping
+from typing import TYPE_CHECKING, Any, TypeVar
 
+from . import _queues
 from ._errors import LockBusyError
+from ._lease import Lease
+from ._log import log
+from ._names import Template
+
+if TYPE_CHECKING:
+    from ._lock import Lockable
+
+T = TypeVar("T")
 
 
-def locked(lock: Any, function: Any, *, skip: bool) -> Callable[..., Any]:
+def locked(lock: Lockable[Any], function: Any, *, skip: bool) -> Callable[..., Any]:
     """With `skip`, a call returns None if the lock is busy. A LockBusyError of the function itself is raised."""
     _check(function)
-    skipped = LockBusyError if skip else ()
+    template = Template(lock.name, function) if lock._is_template else None
+
+    def prepare(arguments: tuple[object, ...], keywords: Mapping[str, object]) -> _Call:
+        return _Call(lock if template is None else lock._named(template.fill(arguments, keywords)), function, skip)
 
     def call(*arguments: object, **keywords: object) -> object:
-        has_begun = False
+        current = prepare(arguments, keywords)
         try:
-            with lock:
-                has_begun = True
-                return _finished(function, function(*arguments, **keywords))
-        except skipped:
-            if has_begun:
+            with current.lock as lease, current.under(lease):
+                return current.ended(_finished(function, function(*arguments, **keywords)))
+        except LockBusyError as failure:
+            if not current.skips(failure):
                 raise
         return None
 
     async def call_async(*arguments: object, **keywords: object) -> object:
-        has_begun = False
+        current = prepare(arguments, keywords)
         try:
-            async with lock:
-                has_begun = True
-                return await function(*arguments, **keywords)
-        except skipped:
-            if has_begun:
+            async with current.lock as lease:
+                with current.under(lease):
+                    return current.ended(await function(*arguments, **keywords))
+        except LockBusyError as failure:
+            if not current.skips(failure):
                 raise
         return None
 
     def generate(*arguments: object, **keywords: object) -> Generator[object, object, object]:
-        has_begun = False
+        current = prepare(arguments, keywords)
         try:
-            with lock:
-                has_begun = True
+            with current.lock as lease, current.under(lease):
                 return (yield from function(*arguments, **keywords))
-        except skipped:
-            if has_begun:
+        except LockBusyError as failure:
+            if not current.skips(failure):
                 raise
         return None
 
@@ -53,11 +63,43 @@ def locked(lock: Any, function: Any, *, skip: bool) -> Callable[..., Any]:
     return functools.wraps(function)(generate if inspect.isgeneratorfunction(function) else call)
 
 
+class _Call:
+    """One call of a decorated function. As a context manager, it sees the function's exception before the release."""
+
+    def __init__(self, lock: Lockable[Any], function: object, skip: bool) -> None:
+        self._function, self._skip = function, skip
+        self._lease: Lease | None = None
+        wait = _queues.wait_of_retry(function) if skip else 0
+        self._is_retry = wait > 0 and not lock._is_held_by_caller()
+        self.lock = lock._waiting(max(wait, lock._timeout)) if self._is_retry else lock
+
+    def under(self, lease: Lease) -> _Call:
+        self._lease = lease
+        return self
+
+    def ended(self, outcome: T) -> T:
+        if self._skip and self._lease is not None and _queues.is_retry(outcome):
+            self._lease._claim.keeps_minimum = False  # The retry would be skipped.
+        return outcome
+
+    def skips(self, failure: LockBusyError) -> bool:
+        if self._skip and self._lease is None:
+            write = log.warning if self._is_retry else log.info
+            write("a call of %s is skipped: %s", getattr(self._function, "__qualname__", "a function"), failure)
+            return True
+        return False
+
+    def __enter__(self) -> None:
+        pass
+
+    def __exit__(self, kind: object, failure: BaseException | None, trace: object) -> None:
+        self.ended(failure)
+
+
 def _check(function: object) -> None:
     if isinstance(function, (type, staticmethod, classmethod)) or not callable(function):
         raise TypeError(f"a lock decorates a function, not {function!r}. Write it directly above the 'def'")
-    if hasattr(function, "apply_async"):
-        raise TypeError("Celery would run this task without the lock. Write the lock below @app.task")
+    _queues.check_order(function)
     if inspect.isasyncgenfunction(function):
         raise TypeError("a lock cannot decorate an asynchronous generator. Use 'async with lock' inside of it")
     if inspect.isgeneratorfunction(original := inspect.unwrap(function)) or inspect.isasyncgenfunction(original):

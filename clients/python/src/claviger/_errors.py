@@ -25,6 +25,8 @@ class LockLostError(ClavigerError):
 class UnavailableError(ClavigerError):
     """No server has answered in time. `maybe_applied` says whether one may have received the call."""
 
+    _is_lasting = False  # Whether waiting cannot help, as with a wrong certificate.
+
 
 class ConflictError(ClavigerError):
     """A record did not meet the condition of a write. Nothing was changed."""

@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from types import TracebackType
 from typing import TYPE_CHECKING
 
+from . import _transactions
 from ._blocks import Block, Exit
 from ._claim import Claim
 from ._errors import LockLostError, RejectedError
@@ -17,6 +18,7 @@ from ._process import RELEASE_TIMEOUT
 
 def _prepare(lease: Lease, block: Block) -> None:
     block.lease, block.claim = lease, lease._claim
+    lease._claim.in_block = True
 
 
 def _exit(block: Block | None, lease: Lease, /, kind: object, failure: BaseException | None, trace: object) -> None:
@@ -56,7 +58,7 @@ class Lease:
     @property
     def remaining(self) -> float:
         """The seconds for which the lock is certainly held, even without a renewal. 0 after a loss or a release."""
-        return self._claim.validity.remaining()
+        return self._claim.validity.notice().remaining()
 
     @property
     def valid(self) -> bool:
@@ -70,6 +72,7 @@ class Lease:
 
     def check(self) -> None:
         """Raises LockLostError unless the lock is held."""
+        self._claim.validity.notice()
         check(self._claim)
 
     def on_lost(self, callback: Callable[[Lease], object]) -> None:
@@ -125,7 +128,8 @@ class Lease:
         )
 
     def __repr__(self) -> str:
-        state = "held" if self.valid else "lost" if self.lost else "released"
+        validity = self._claim.validity
+        state = "held" if validity.remaining() else "released" if validity.loss() is None else "lost"
         return f"<Lease {self.name!r}, token {self.token}, {state}>"
 
 
@@ -165,6 +169,7 @@ async def finish_async(ending: list[Claim], reported: list[Claim], failure: Base
 def report(claim: Claim, failure: BaseException | None) -> None:
     """Raises a loss at the end of a block. For a run-once job, the record decides instead."""
     claim.is_released = True
+    _transactions.check(claim.name, claim.epilogue is not None)
     if failure is None and claim.epilogue is None and not claim.workers.inherited:
         cause = claim.validity.loss()
         if cause is not None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import inspect
 import sys
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine
@@ -17,6 +18,7 @@ from ._errors import LockBusyError, UnavailableError
 from ._holders import Holders
 from ._lease import Lease
 from ._log import log
+from ._pending import caller
 from ._process import Share, Shares
 from ._request import TRY_SECONDS, Request, Terms
 
@@ -29,6 +31,8 @@ T = TypeVar("T")
 L = TypeVar("L", bound=Lease)
 F = TypeVar("F", bound=Callable[..., Any])
 S = TypeVar("S", bound="Lockable[Any]")
+
+_GENERATOR = inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 
 
 def _exit(
@@ -54,6 +58,8 @@ class Lockable(Generic[L]):
     Each method that takes it has one `try` from the submission of the request to its own return. The handler's first
     step is the submission of the withdrawal, so a second interrupt finds that done.
     """
+
+    _is_template = False
 
     def __init__(self, shares: Shares, terms: Terms, timeout: float, on_lost: Callable[[Any], object] | None) -> None:
         self._shares = shares
@@ -150,10 +156,12 @@ class Lockable(Generic[L]):
 
     def locked(self) -> bool:
         """Returns whether any client holds the lock, or a part of it. That can change at once."""
+        self._check_name()
         return bool(_records.run(self._shares, lambda store: store.tokens(self.name), TRY_SECONDS))
 
     async def locked_async(self) -> bool:
         """Like `locked`, for a coroutine."""
+        self._check_name()
         return bool(await _records.run_async(self._shares, lambda store: store.tokens(self.name), TRY_SECONDS))
 
     def __call__(self, function: F) -> F:
@@ -169,9 +177,11 @@ class Lockable(Generic[L]):
     def skip_if_taken(self, function: Callable[P, T]) -> Callable[P, T | None]: ...
 
     def skip_if_taken(self, function: Callable[..., object]) -> Callable[..., object]:
-        """A decorator whose calls return None if the lock is taken: at once, or after the lock's `timeout`."""
-        lock = copy.copy(self)
-        lock._timeout = 0 if self._timeout == float("inf") else self._timeout
+        """A decorator whose calls return None if the lock is taken: at once, or after the lock's `timeout`.
+
+        A retry of a Celery task waits for the lock instead.
+        """
+        lock = self._waiting(0 if self._timeout == float("inf") else self._timeout)
         return _decorators.locked(lock, function, skip=True)
 
     def __enter__(self) -> L:
@@ -179,6 +189,7 @@ class Lockable(Generic[L]):
         fetched = fetched_block(self, frame)
         block = fetched or Block(self)
         claim = block.claim = self._claim(self._timeout)
+        claim.in_block, claim.blocks_owner = True, fetched is not None and not frame.f_code.co_flags & _GENERATOR
         try:
             claim.submit(claim.start)
             claim.decided.result()
@@ -194,6 +205,7 @@ class Lockable(Generic[L]):
         fetched = fetched_block(self, sys._getframe(1))
         block = fetched or Block(self)
         claim = block.claim = self._claim(self._timeout)
+        claim.in_block, claim.blocks_owner = True, fetched is not None
         try:
             claim.submit(claim.start)
             await claim.decided.result_async()
@@ -225,7 +237,16 @@ class Lockable(Generic[L]):
     def _handle(self, claim: Claim) -> L:
         raise NotImplementedError
 
+    def _check_name(self) -> None:
+        if self._is_template:
+            raise TypeError(f"only a decorator fills the template {self.name!r}. Elsewhere, write an f-string")
+
+    def _is_held_by_caller(self) -> bool:
+        held = self._shares.current().holding.get(self.name)
+        return held is not None and held.owner == id(caller()) and not held.is_ending
+
     def _claim(self, timeout: float) -> Claim:
+        self._check_name()
         claim = self._request(self._shares.current(), timeout, min(TRY_SECONDS, self._timeout or TRY_SECONDS))
         claim.epilogue = self._epilogue
         return claim
@@ -285,9 +306,18 @@ class Lockable(Generic[L]):
         return ending, [each.claim for each in own if each.claim is not None]
 
     def _with_epilogue(self: S, epilogue: Epilogue, wait_limit: float) -> S:
-        lock = copy.copy(self)
+        lock = self._waiting(min(self._timeout, wait_limit))
         lock._epilogue = epilogue
-        lock._timeout = min(self._timeout, wait_limit)
+        return lock
+
+    def _waiting(self: S, timeout: float) -> S:
+        lock = copy.copy(self)
+        lock._timeout = timeout
+        return lock
+
+    def _named(self: S, name: str) -> S:
+        lock, terms = copy.copy(self), self._terms
+        lock._terms, lock._is_template = Terms(name, terms.ttl, terms.more, terms.at_most), False
         return lock
 
     def __getstate__(self) -> dict[str, object]:
@@ -327,8 +357,7 @@ class Lock(Lockable[Lease]):
         return Lease(claim)
 
     def _claim_for(self, blocking: object, timeout: object) -> Claim:
-        is_exclusive = self._terms.more.get("mode") != "read" and "capacity" not in self._terms.more
-        if is_exclusive and self._holders.has_forgotten_lease():
+        if self._terms.is_exclusive and self._holders.has_forgotten_lease():
             log.warning(
                 "the lock %r was not released after its last acquire() in this thread or task, and is not reentrant."
                 " Use 'with', or release it in a 'finally' clause",

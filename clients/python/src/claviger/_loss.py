@@ -40,19 +40,33 @@ class Validity:
         self._until_limit: Callable[[], float] = lambda: math.inf
         self._limit = math.inf
         self.excess: str | None = None
-        """The cause of the loss, if that is the time limit. The grant is still held then (O10)."""
+        """The cause of the loss, if that is the time limit or a dismissal. The grant is still held then (O10)."""
+        self._dismissal: str | None = None
 
     def limit(self, seconds: float, skipped: Callable[[], float]) -> None:
         """Starts the time limit of the work."""
         end = steady() + skipped() + seconds
         self._limit, self._until_limit = seconds, lambda: end - steady() - skipped()
 
+    def dismiss(self, cause: str) -> None:
+        """Asks the holder to stop. That becomes a loss when the holder learns of it, for it may then cut its work short."""
+        self._dismissal = cause
+        self.signal.set()
+        if self._callbacks:
+            self.notice().announce()
+
+    def notice(self) -> Validity:
+        """Notes that the application looks at the grant."""
+        if self._dismissal is not None and not self._ends:
+            self.excess = self.excess or self._dismissal
+        return self
+
     def remaining(self) -> float:
         """Returns the seconds for which the holder may still work."""
         held, allowed = self.held(), self._until_limit()
         if held > 0 and allowed <= 0:
             self.excess = f"its work has exceeded at_most of {self._limit:g} s. It stays taken until it is released"
-        return max(0, min(held, allowed))
+        return 0 if self.excess else max(0, min(held, allowed))
 
     def held(self) -> float:
         """Returns the seconds for which the grant is certainly held, also beyond the time limit."""
@@ -65,7 +79,7 @@ class Validity:
         if steady() - since.steady < seconds - _MARGIN:
             self.lose("the wall clock has jumped past its ttl. The machine was suspended, or its clock was set")
         else:
-            trouble = self._trouble() or "The server did not answer, or this process was paused"
+            trouble = self._trouble() or "The server did not answer, this process was paused, or C code kept the GIL"
             self.lose(f"no renewal was confirmed in time. {trouble}")
         return 0
 
@@ -95,7 +109,7 @@ class Validity:
         self.announce()
 
     def on_loss(self, callback: Job) -> None:
-        if self.loss() is not None:
+        if self.notice().loss() is not None:
             callback()
             return
         library = _native.green_library()
@@ -105,7 +119,7 @@ class Validity:
             sys.modules[library].spawn(self._call_back_when_settled)
         self._callbacks.append(callback)
         if self.signal.is_done:
-            self._call_back(self._callbacks)
+            self.notice()._call_back(self._callbacks)
 
     def lose_in_this_thread(self, cause: str) -> None:
         """Loses the grant, and returns after its callbacks."""
@@ -161,7 +175,7 @@ class LossEvent:
 
     def is_set(self) -> bool:
         """Returns whether the lock is lost. It reads the clocks, so it is right directly after a pause."""
-        return self._validity.loss() is not None
+        return self._validity.notice().loss() is not None
 
     def __bool__(self) -> bool:
         return self.is_set()
@@ -186,4 +200,4 @@ class LossEvent:
         return self.wait_async().__await__()
 
     def __repr__(self) -> str:
-        return f"<LossEvent {'set' if self else 'unset'}>"
+        return f"<LossEvent {'unset' if self._validity.loss() is None else 'set'}>"

@@ -56,7 +56,8 @@ class _Request:
 
     def described(self) -> dict[str, Any]:
         fields = self.fields
-        return {"name": fields["name"], "token": self.token, "permits": self.permits, "label": fields["label"]}
+        texts: dict[str, Any] = {name: fields[name] for name in ("name", "label", "actor") if name in fields}
+        return {**texts, "token": self.token, "permits": self.permits}
 
 
 class _Record(NamedTuple):
@@ -64,8 +65,9 @@ class _Record(NamedTuple):
     version: int
     ends: float
 
-    def described(self, key: str) -> dict[str, Any]:
-        return {"key": key, "version": self.version, "value_base64": base64.b64encode(self.value).decode()}
+    def described(self, key: str, now: float) -> dict[str, Any]:
+        left = {} if self.ends == math.inf else {"ttl_seconds": self.ends - now}
+        return {"key": key, "version": self.version, "value_base64": base64.b64encode(self.value).decode(), **left}
 
 
 class Memory:
@@ -213,12 +215,15 @@ class Memory:
     def _settle(self, name: str) -> list[_Request]:
         """Grants in order what is free, and returns the holders and waiters."""
         now, queue = self._now(), []
+        ended = []
         for each in self._locks.pop(name, ()):
             if not each.has_ended or each.kept_until > now:
                 queue.append(each)
             elif each.token:
-                end = {"type": "ended", "cause": each.cause, "held_seconds": now - each.granted_at}
-                self._note("locks", name, {**end, **each.described()})
+                ended.append(each)
+        for each in ended:
+            end = {"type": "ended", "cause": each.cause, "held_seconds": now - each.granted_at}
+            self._note("locks", name, {**end, "free": not queue and each is ended[-1], **each.described()})
         taken = 0
         for request in queue:
             taken += request.permits
@@ -254,7 +259,7 @@ class Memory:
                 # The snapshot comes first, because it ends what has expired.
                 if of == "records":
                     keys = sorted(filter(matches, self._records))
-                    items = [record.described(key) for key in keys if (record := self._unexpired(key))]
+                    items = [record.described(key, self._now()) for key in keys if (record := self._unexpired(key))]
                 else:
                     names = sorted(filter(matches, self._locks))
                     items = [each.described() for name in names for each in self._settle(name) if each.token]
@@ -306,5 +311,5 @@ class Memory:
         record = self._records[key] = _Record(
             call.body or b"", next(self._numbers), now + float(parameters.get("ttl", math.inf))
         )
-        self._note("records", key, {"type": "put", **record.described(key)})
+        self._note("records", key, {"type": "put", **record.described(key, now)})
         return _Reply(204, b"", f'"{record.version}"')

@@ -10,10 +10,11 @@ import time
 import unicodedata
 import warnings
 import zoneinfo
+from types import FrameType
 
 _PERIOD = re.compile(r"(?:per[ -])?(?:(hour|week|month)(?:ly)?|(day)|daily)", re.IGNORECASE)
 _VARIABLE = re.compile(r"\$[{(A-Za-z_]|\{\{|\{[A-Za-z_][\w.]*\}|%\(\w+\)s|%[A-Za-z_]{3,}%")
-_ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+>")
+ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+>")
 
 
 def warn(message: str) -> None:
@@ -24,6 +25,14 @@ def warn(message: str) -> None:
     warnings.warn(message, UserWarning, stacklevel=level)
 
 
+def calling_frame() -> FrameType:
+    """Returns the first frame outside of the package."""
+    frame = sys._getframe()
+    while frame.f_back is not None and frame.f_globals.get("__package__") == __package__:
+        frame = frame.f_back
+    return frame
+
+
 def check_key(name: str, key: str) -> None:
     """A mistaken key would silently run a job again, or never again."""
     begin = f"the key {key!r} of the job {name!r}"
@@ -32,7 +41,7 @@ def check_key(name: str, key: str) -> None:
         warn(f"{begin} runs it once, and never again. For each {unit}, use once_per({name!r}, {unit!r})")
     elif _VARIABLE.search(key) or key == "None":
         warn(f"{begin} looks like a variable that was not set or replaced, so the job may never run again")
-    elif _ADDRESS.search(key):
+    elif ADDRESS.search(key):
         warn(f"{begin} has the address of an object, so each process runs the job")
     elif key != key.strip() or any(unicodedata.category(each) in ("Cc", "Cf") for each in key):
         warn(f"{begin} has a space at an end or an invisible character, so the job also runs for the key without it")

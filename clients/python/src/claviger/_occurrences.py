@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import datetime
 import math
 import os
@@ -9,12 +10,15 @@ import re
 import zoneinfo
 from dataclasses import dataclass
 
+from . import _arguments, _mistakes
+
 DAY = 86400
 MAX_SECONDS = 36_500 * DAY
 RETENTIONS = {"hour": 35 * DAY, "day": 35 * DAY, "week": 35 * DAY, "month": 62 * DAY}
 """The seconds for which the record of a period is kept: two periods, and 35 days at least."""
 
 _MAX_DELAY = 300
+_MAX_TOLERANCE = 366 * DAY
 _UTC = datetime.timezone.utc
 
 
@@ -38,6 +42,11 @@ class Occurrence:
         """Returns the time until the next scheduled time, or one gap if that has passed already (O8)."""
         return self.next - (now if now < self.next else self.start) if self.is_scheduled else math.inf
 
+    def tolerating(self, tolerance: float | None) -> Occurrence:
+        """Returns this occurrence of a job that is overdue only this long after its next run was expected."""
+        expected = self.next if self.is_scheduled else self.due
+        return self if tolerance is None else dataclasses.replace(self, due=expected + tolerance)
+
     def contradicts(self, other: Occurrence) -> bool:
         """Returns whether two hosts are known to disagree about the keys of a job."""
         if not self.schedule or not other.schedule:
@@ -52,11 +61,35 @@ class Occurrence:
         return f"{schedule} in {self.zone}" if self.zone else schedule
 
 
+@dataclass(frozen=True)
+class Period:
+    """The periods of a job. Its key follows the calendar."""
+
+    unit: str
+    zone: datetime.tzinfo | None
+    tolerance: float | None
+
+    def current(self, name: str, skipped: float) -> Occurrence:
+        if self.zone is None and self.unit != "hour":
+            _mistakes.check_zone(name)
+        now = datetime.datetime.now(_UTC) + datetime.timedelta(seconds=skipped)
+        return of_period(self.unit, now, self.zone).tolerating(self.tolerance)
+
+
+def tolerance(value: object) -> float | None:
+    return None if value is None else _arguments.seconds("tolerance", value, 0.001, _MAX_TOLERANCE)
+
+
 def at(scheduled: object, following: object) -> Occurrence:
     start, end = _seconds("scheduled", scheduled), _seconds("next", following)
     gap = end - start
     if gap <= 0:
         raise ValueError(f"next must be at least a second after scheduled, which is {scheduled}, but it is {following}")
+    if getattr(scheduled, "microsecond", 0):
+        _mistakes.warn(
+            "scheduled has a fraction of a second, so it is probably the current time, and each host would run the job."
+            " Pass the planned time, for APScheduler and Celery with *claviger.planned_times(schedule)"
+        )
     key = datetime.datetime.fromtimestamp(start, _UTC).isoformat()[: 19 if start % 60 else 16] + "Z"
     # One gap says little about nights and weekends, so far more than 30 gaps are kept.
     retention = min(MAX_SECONDS, max(DAY, 45 * gap, min(1440 * gap, 35 * DAY)))

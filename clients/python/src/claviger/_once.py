@@ -10,21 +10,31 @@ import inspect
 import math
 import socket
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from typing import NoReturn
 
-from . import _arguments, _cancellation, _native, _records, _runs
+from . import _arguments, _cancellation, _native, _queues, _records, _runs
 from ._clock import steady
-from ._errors import AttemptsExhaustedError, ClavigerError, ConflictError, LockBusyError, LockLostError, RejectedError
-from ._lease import Lease
+from ._errors import (
+    AttemptsExhaustedError,
+    ClavigerError,
+    ConflictError,
+    LockBusyError,
+    LockLostError,
+    RejectedError,
+    UnavailableError,
+)
+from ._lease import Lease, check
 from ._lock import Lock
 from ._log import log
-from ._occurrences import Occurrence
+from ._occurrences import Occurrence, Period
 from ._pending import Pending
-from ._process import Shares, closed
+from ._process import Share, Shares, closed
 from ._runs import Run
-from ._store import Store
+from ._shutdown import enclosing_job
+from ._start import Start
+from ._store import Record, Store
 from ._summary import Summary
 
 DEFAULT_ATTEMPTS = 3
@@ -32,6 +42,7 @@ MAX_RESULT_BYTES = 64 * 1024
 
 # The write of a success is repeated for this long, for example on a full disk. Without it, the job would run again.
 _RECORDING_TIME = 60.0
+_OUTAGE_PAUSE = 0.5
 _KEPT = (str, bytes, bytearray)
 
 
@@ -72,11 +83,11 @@ class Once:
     """
 
     def __init__(
-        self, lock: Lock, shares: Shares, current: Callable[[], str | Occurrence], attempts: int, watched: bool = True
+        self, lock: Lock, shares: Shares, when: str | Occurrence | Period, attempts: int, watched: bool = True
     ) -> None:
         self._lock = lock
         self._shares = shares
-        self._current = current
+        self._when = when
         _runs.record_key(lock.name, self.key)
         self._watched = _arguments.flag("watched", watched)
         self._attempts = _arguments.count("attempts", attempts, 2**31 - 1)
@@ -84,7 +95,8 @@ class Once:
     @property
     def key(self) -> str:
         """The key. For a job of a period, that is the key of the current period."""
-        return _key_of(self._current())
+        current = self._current()
+        return current if isinstance(current, str) else current.key
 
     def run(self, task: Callable[[Attempt], object]) -> Outcome:
         """Waits for the job's lock, and calls `task(attempt)` in this thread unless the job has succeeded.
@@ -95,23 +107,23 @@ class Once:
         Raises AttemptsExhaustedError, LockLostError if the lock was lost or `at_most` passed before the success was
         recorded, and the errors of locks and records.
 
+        A job of a period or a scheduled time outlasts an outage for an hour, or until its next time if that comes
+        first. A `timeout` of the job, or a `connect_timeout` or `reconnect_timeout` of the client, replaces that.
+
         If this method returns, the job has succeeded, here or elsewhere.
         """
         _check(task)
         if inspect.iscoroutinefunction(task):
             raise TypeError("task is a coroutine function. Use 'await once.run_async(task)'")
-        turn = self._turn()
-        try:
-            with self._lock._with_epilogue(turn, turn.wait_limit) as lease:
-                outcome = turn.begin(lease).result()
-                if outcome is None:
-                    turn.perform(task, lease)
-                    return turn.conclude().result()
-        except LockBusyError:
-            outcome = _records.run(self._shares, turn.success_without_lock)
-            if outcome is None:
-                raise
-        return self._skipped(outcome)
+        start = self._start()
+        while True:
+            turn = _Turn(self._shares.current(), self._lock, start, self._attempts)
+            try:
+                return self._take(turn, start, task)
+            except (UnavailableError, LockLostError) as failure:
+                if not turn.is_repeatable or not start.outlasts(failure):
+                    raise
+            Pending(turn.share.workers).wait(_OUTAGE_PAUSE)
 
     async def run_async(self, task: Callable[[Attempt], Awaitable[object]]) -> Outcome:
         """Like `run`, for a coroutine function. Cancelling a running task is a failure of its attempt.
@@ -120,18 +132,15 @@ class Once:
         Under asyncio, `at_most` cancels the task, and the call raises LockLostError.
         """
         _check(task)
-        turn = self._turn()
-        try:
-            async with self._lock._with_epilogue(turn, turn.wait_limit) as lease:
-                outcome = await turn.begin(lease).result_async()
-                if outcome is None:
-                    await turn.perform_async(task, lease)
-                    return await turn.conclude().result_async()
-        except LockBusyError:
-            outcome = await _records.run_async(self._shares, turn.success_without_lock)
-            if outcome is None:
-                raise
-        return self._skipped(outcome)
+        start = self._start()
+        while True:
+            turn = _Turn(self._shares.current(), self._lock, start, self._attempts)
+            try:
+                return await self._take_async(turn, start, task)
+            except (UnavailableError, LockLostError) as failure:
+                if not turn.is_repeatable or not start.outlasts(failure):
+                    raise
+            await Pending(turn.share.workers).wait_async(_OUTAGE_PAUSE)
 
     def forget(self) -> bool:
         """Deletes the record of the run, so that the job can run again with all its attempts (O6).
@@ -163,8 +172,47 @@ class Once:
             " Try again when the attempt has ended"
         )
 
-    def _turn(self) -> _Turn:
-        return _Turn(self._shares, self._lock, self._current(), self._attempts, self._watched)
+    def _current(self) -> str | Occurrence:
+        when = self._when
+        return when.current(self._lock.name, self._shares.skipped()) if isinstance(when, Period) else when
+
+    def _start(self) -> Start:
+        share, lock = self._shares.current(), self._lock
+        is_patient = lock._timeout == math.inf and not self._shares.settings.has_timeouts
+        return Start(share, lock.name, self._current(), watched=self._watched, is_patient=is_patient)
+
+    def _take(self, turn: _Turn, start: Start, task: Callable[[Attempt], object]) -> Outcome:
+        # One try is enough: after an outage, the job either records a run, or finds its lock busy.
+        if start.is_unknown:
+            _records.run(self._shares, start.record, 0)
+        try:
+            with self._lock._with_epilogue(turn, start.wait_limit) as lease:
+                outcome = turn.begin(lease).result()
+                if outcome is None:
+                    with _within(lease):
+                        turn.perform(task, lease)
+                    return turn.conclude().result()
+        except LockBusyError:
+            outcome = None if turn.has_started else _records.run(self._shares, turn.success_without_lock)
+            if outcome is None:
+                raise
+        return self._skipped(outcome)
+
+    async def _take_async(self, turn: _Turn, start: Start, task: Callable[[Attempt], object]) -> Outcome:
+        if start.is_unknown:
+            await _records.run_async(self._shares, start.record, 0)
+        try:
+            async with self._lock._with_epilogue(turn, start.wait_limit) as lease:
+                outcome = await turn.begin(lease).result_async()
+                if outcome is None:
+                    with _within(lease):
+                        await turn.perform_async(task, lease)
+                    return await turn.conclude().result_async()
+        except LockBusyError:
+            outcome = None if turn.has_started else await _records.run_async(self._shares, turn.success_without_lock)
+            if outcome is None:
+                raise
+        return self._skipped(outcome)
 
     def _skipped(self, outcome: Outcome) -> Outcome:
         log.debug("the job %r with the key %r does not run, because it has succeeded", self._lock.name, outcome.key)
@@ -184,51 +232,57 @@ class _Turn:
     The caller only notes how far its task has come. Workers do the rest, and the release of the lock waits for `finish`.
     """
 
-    def __init__(self, shares: Shares, lock: Lock, current: str | Occurrence, attempts: int, watched: bool) -> None:
-        self._share = shares.current()
+    def __init__(self, share: Share, lock: Lock, start: Start, attempts: int) -> None:
+        self.share = share
+        self._start = start
         self._name = lock.name
         self._at_most = lock._terms.at_most
-        self._key = _key_of(current)
+        self._key = start.key
         self._record_key = _runs.record_key(self._name, self._key)
-        self._occurrence = None if isinstance(current, str) else current
-        self._retention = None if isinstance(current, str) else current.retention
-        self.wait_limit = math.inf if isinstance(current, str) else current.wait_limit(self._now())
-        self._watched = watched
+        self._occurrence = start.occurrence
+        self._retention = None if start.occurrence is None else start.occurrence.retention
         self._summary: Summary | None = None
         self._attempts = attempts
         self._mutex = _native.mutex()
         self._lease: Lease
         self._previous: bytes | None = None
         self._run: Run | None = None
-        self._has_started = self._is_finished = False
+        self.has_started = self._is_finished = False
         self._returned: dict[None, object] = {}
-        self._concluded: Pending[Outcome] = Pending(self._share.workers)
+        self._concluded: Pending[Outcome] = Pending(self.share.workers)
         self._began = steady()
 
     @property
     def is_due(self) -> bool:
         return bool(self._returned)
 
+    @property
+    def is_repeatable(self) -> bool:
+        """Whether the task has not begun, for another reason than its time limit."""
+        return not self.has_started and not (hasattr(self, "_lease") and self._lease._claim.validity.excess)
+
     def begin(self, lease: Lease) -> Pending[Outcome | None]:
         """Returns the earlier success, or records an attempt."""
         self._lease = lease
-        return self._share.call(self._share.jobs, self._begin)
+        return self.share.call(self.share.jobs, self._begin)
 
     def success_without_lock(self, store: Store) -> Outcome | None:
         """Returns the earlier success of a scheduled run whose caller has given up its wait (O8)."""
-        record = None if self._has_started or self.wait_limit == math.inf else store.get(self._record_key)
+        if self._start.is_unknown:
+            self._start.record(store)
+        record = None if self._start.wait_limit == math.inf else store.get(self._record_key)
         last = None if record is None else Run.of(record)
         return Outcome(False, self._key, last.result) if last is not None and last.state == "succeeded" else None
 
     def perform(self, task: Callable[[Attempt], object], lease: Lease) -> None:
         # A defaultdict calls the task and stores its value in one step, so no interrupt can hide a success.
         self._returned = collections.defaultdict(functools.partial(task, self._attempt(lease)))
-        self._has_started = True
+        self.has_started = True
         _finished(self._returned[None])
 
     async def perform_async(self, task: Callable[[Attempt], object], lease: Lease) -> None:
         attempt = self._attempt(lease)
-        self._has_started = True
+        self.has_started = True
         started = task(attempt)
         with contextlib.nullcontext() if self._at_most is None else _cancellation.at_limit(lease):
             self._returned[None] = await started if inspect.isawaitable(started) else started
@@ -236,7 +290,7 @@ class _Turn:
 
     def conclude(self) -> Pending[Outcome]:
         """Records the success."""
-        if self._share.workers.inherited:
+        if self.share.workers.inherited:
             self._lease.check()
         value = self._returned[None]
         if value is not None and not isinstance(value, _KEPT):
@@ -245,7 +299,7 @@ class _Turn:
                 self._name,
                 type(value).__name__,
             )
-        self._share.jobs.submit(self.finish)
+        self.share.jobs.submit(self.finish)
         return self._concluded
 
     def finish(self) -> None:
@@ -261,32 +315,34 @@ class _Turn:
     def _fail(self) -> None:
         # The next caller treats a missing report like a failure.
         with contextlib.suppress(ClavigerError):
-            run = self._ended("failed", None) if self._has_started else None
+            run = self._ended("failed", None) if self.has_started else None
             self._write(self._previous if run is None else run.encoded().encode())
             if self._summary is not None:
                 self._summary.update(run)
 
     def _now(self) -> float:
-        return time.time() + self._share.skipped()
+        return time.time() + self.share.skipped()
 
     def _described(self, run: Run) -> Run:
-        return dataclasses.replace(run, max_attempts=self._attempts, occurrence=self._occurrence, watched=self._watched)
+        watched = self._start.watched
+        return dataclasses.replace(run, max_attempts=self._attempts, occurrence=self._occurrence, watched=watched)
 
     def _summarize(self, run: Run) -> None:
         if self._occurrence is not None:
-            self._summary = Summary(self._share, (self._name, self._lease.token), self._occurrence, self._now())
+            self._summary = Summary(self.share, (self._name, self._lease.token), self._occurrence, self._now())
             self._summary.begin(run)
 
     def _attempt(self, lease: Lease) -> Attempt:
         assert self._run is not None
-        lease.check()
+        check(lease._claim)
         return Attempt(self._run.attempts, self._key, lease)
 
     def _begin(self) -> Outcome | None:
         with self._mutex:
             if self._is_finished:
                 raise closed()
-            record = Store(self._share.transport).get(self._record_key)
+            record = Store(self.share.transport).get(self._record_key)
+            record = self._without_own_attempt(record)
             last = None if record is None else Run.of(record)
             if last is not None and last.state == "succeeded":
                 self._summarize(self._described(last))
@@ -303,13 +359,19 @@ class _Turn:
             deadline = None if self._at_most is None else now + int(1000 * self._at_most)
             run = Run("running", number, socket.gethostname(), self._lease.token, now, deadline_ms=deadline)
             self._run = self._described(run)
+            self._start.replaced[run.token] = record
             self._write(self._run.encoded().encode())
             self._summarize(self._run)
             self._began = steady()
             return None
 
+    def _without_own_attempt(self, record: Record | None) -> Record | None:
+        """An outage may have kept an earlier turn from taking back its attempt, which has not begun (O3)."""
+        return None if record is None else self._start.replaced.get(Run.of(record).token, record)
+
     def _succeed(self) -> Outcome:
-        if not self._lease.valid and self._lease._claim.validity.excess:
+        validity = self._lease._claim.validity
+        if validity.remaining() == 0 and validity.excess:
             self._fail()
             self._lease.check()
         value, result = self._returned[None], None
@@ -332,7 +394,7 @@ class _Turn:
     def _write_persistently(self, value: bytes) -> None:
         deadline = steady() + _RECORDING_TIME
         while True:
-            if self._share.is_closed and not self._lease.valid:
+            if self.share.is_closed and self._lease._claim.validity.remaining() == 0:
                 raise closed()
             try:
                 return self._write(value)
@@ -343,22 +405,28 @@ class _Turn:
     def _is_held_after(self, seconds: float) -> bool:
         """Waits for a loss of the grant. The time limit is none, because the task has returned before it."""
         validity = self._lease._claim.validity
-        if self._lease.lost.wait(seconds) and validity.held() > 0:
+        if validity.signal.wait(seconds) and validity.held() > 0:
             self._lease._claim.ended.wait(seconds)
         return validity.held() > 0
 
     def _write(self, value: bytes | None) -> None:
         if self._lease._claim.validity.held() == 0:
             self._lease.check()
-        store, guard = Store(self._share.transport), (self._name, self._lease.token)
+        store, guard = Store(self.share.transport), (self._name, self._lease.token)
         if value is None:
             store.delete(self._record_key, None, guard)
         else:
             store.put(self._record_key, value, self._retention, None, guard)
 
 
-def _key_of(current: str | Occurrence) -> str:
-    return current if isinstance(current, str) else current.key
+@contextlib.contextmanager
+def _within(lease: Lease) -> Iterator[None]:
+    token = enclosing_job.set(lease._claim.owner)
+    try:
+        yield
+    finally:
+        with contextlib.suppress(ValueError):  # The garbage collector closes the coroutine in another context.
+            enclosing_job.reset(token)
 
 
 def _check(task: object) -> None:
@@ -374,11 +442,19 @@ def _check(task: object) -> None:
 
 
 def _is_unfinished(value: object) -> bool:
-    return inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+    is_lazy = inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value)
+    return is_lazy or _queues.is_retry(value)
 
 
 def _finished(value: object) -> None:
     """Refuses a value whose work has not run yet. It is recorded as a failure."""
+    if _queues.is_retry(value):
+        if isinstance(value, BaseException):
+            raise value
+        raise TypeError(
+            "the task has returned a Retry, which run() cannot pass on to the queue. Raise an exception in the task,"
+            " and return the Retry outside of run()"
+        )
     if _is_unfinished(value):
         raise TypeError(
             f"the task has returned a {type(value).__name__} instead of doing its work. Await it in run_async"

@@ -44,6 +44,10 @@ class Pending(Generic[T]):
     def is_done(self) -> bool:
         return bool(self._outcome)
 
+    @property
+    def has_succeeded(self) -> bool:
+        return bool(self._outcome) and self._outcome[0][1] is None
+
     def set(self, value: T | None = None, failure: BaseException | None = None) -> None:
         self._outcome.append((value, failure))
         while self._wakers:

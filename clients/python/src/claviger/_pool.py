@@ -20,7 +20,7 @@ from ._errors import ClavigerError, ConflictError, LockBusyError, LockLostError,
 from ._lease import Lease
 from ._lock import Lockable
 from ._process import RELEASE_TIMEOUT, Share, Shares
-from ._request import Request, Terms
+from ._request import Request, Terms, withdrawn
 from ._store import MAX_KEY_LENGTH, Store
 
 MAX_ITEMS = 256
@@ -94,9 +94,9 @@ class _PoolRequest(Claim):
         actor = {key: value for key, value in terms.more.items() if key == "actor"}
         of_permit = Terms(terms.name, terms.ttl, {"capacity": len(items), "permits": 1, **actor})
         self._permit = Request(share, of_permit, timeout, patience)
+        self._permit.part_of = self
         self._of_item: Request | None = None
         self._mutex = _native.mutex()
-        self._is_ending = False
 
     def start(self) -> None:
         self._permit.decided.then(functools.partial(self._step, self._admitted))
@@ -104,11 +104,14 @@ class _PoolRequest(Claim):
         # A caller with other items should not wait for its turn to learn that.
         self.share.records.run(self._check_early)
 
+    def refuse(self) -> None:
+        self._fail(withdrawn(self._terms.name))
+
     def end(self, unused: bool = False) -> None:
         with self._mutex:
-            if self._is_ending:
+            if self.is_ending:
                 return
-            self._is_ending = True
+            self.is_ending = True
         self._permit.ended.then(self.ended.set if self._of_item is None else self._end_with_item)
         if self._of_item is None:
             self._permit.withdraw()
@@ -132,7 +135,7 @@ class _PoolRequest(Claim):
     def _step(self, step: Callable[[], None]) -> None:
         def guarded() -> None:
             try:
-                if not self._is_ending:
+                if not self.is_ending:
                     step()
             except Exception as failure:
                 self._fail(failure)
@@ -174,8 +177,9 @@ class _PoolRequest(Claim):
             name = f"{self._terms.name}/.item/{item.replace('%', '%25').replace('/', '%2F')}"
             patience = self._patience if self._timeout < math.inf else math.inf
             request = Request(self.share, Terms(name, self._terms.ttl, more, self._terms.at_most), 0, patience)
+            request.part_of = self
             with self._mutex:
-                if self._is_ending:
+                if self.is_ending:
                     return
                 self._of_item = request
             self.submit(request.start)

@@ -10,7 +10,7 @@ import socket
 import sys
 import weakref
 from collections.abc import Callable
-from typing import Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from . import _background, _native
 from ._background import Lane
@@ -19,8 +19,12 @@ from ._connections import Connections, Network
 from ._errors import RejectedError
 from ._pending import Pending
 from ._settings import MAX_LABEL_LENGTH, Settings
+from ._shutdown import CAUSE, Shutdown
 from ._transport import Transport
 from ._waiters import Waiters
+
+if TYPE_CHECKING:
+    from ._claim import Claim
 
 T = TypeVar("T")
 
@@ -33,6 +37,10 @@ class Member(Protocol):
     """A request or a watch that ends with its client."""
 
     ended: Pending[None]
+
+    @property
+    def whole(self) -> Claim | None:
+        """The request that the application sees. A watch has none."""
 
     def abort(self, cause: str) -> None: ...
 
@@ -56,6 +64,9 @@ class Share:
         self.pools = Lane(workers, 4)
         self.waiters = Waiters(workers, self.transport, self.first_calls)
         self.members: set[Member] = set()
+        self.holding: dict[str, Claim] = {}
+        """The newest grant of each name. It only serves warnings and retries."""
+        self.shutdown: Shutdown | None = None
         self.is_closed = False
         _shares.add(self)
         weakref.finalize(self, _close_unused, workers, self.transport.network).atexit = False
@@ -89,12 +100,24 @@ class Share:
 class Shares:
     """Gives each process that uses a client a share of its own. So a forked child starts without locks and sockets."""
 
-    def __init__(self, settings: Settings) -> None:
-        self.settings = settings
+    def __init__(self, settings: Settings | Callable[[], Settings]) -> None:
+        self._settings = settings
         self.skipped: Callable[[], float] = float
         """Returns the seconds by which a test has advanced the clock: 0, except in `claviger.testing`."""
         self._by_workers: dict[_background.Workers, Share] = {}
         self._closed = False
+
+    @property
+    def settings(self) -> Settings:
+        """A lazy client reads them at their first use."""
+        settings = self._settings
+        if not isinstance(settings, Settings):
+            settings = self._settings = settings()
+        return settings
+
+    @property
+    def has_settings(self) -> bool:
+        return isinstance(self._settings, Settings)
 
     def network(self) -> Network:
         return Connections(self.settings)
@@ -113,15 +136,29 @@ class Shares:
         return self._closed
 
     def check_open(self) -> None:
+        """Raises RejectedError after `close`, unless running work may still need the client."""
         if self._closed:
-            raise closed()
+            share = self._own()
+            if share is None or share.shutdown is None or not share.shutdown.admits():
+                raise closed()
 
-    def close(self) -> Pending[None] | None:
+    def close(self, timeout: float, *, blocks_thread: bool) -> Pending[None] | None:
+        """Begins the shutdown. Returns its end, if the caller can wait for that."""
+        share = self._own()
+        if share is not None and share.shutdown is None:
+            share.shutdown = Shutdown(share, timeout)
         self._closed = True
-        for workers, share in self._by_workers.copy().items():
-            if not workers.inherited:
-                return share.close("its client was closed")
-        return None
+        shutdown = None if share is None else share.shutdown
+        return shutdown.done if shutdown is not None and shutdown.join(blocks_thread=blocks_thread) else None
+
+    def abort(self) -> Pending[None] | None:
+        """Closes without regard to running work."""
+        self._closed = True
+        share = self._own()
+        return None if share is None else share.close(CAUSE)
+
+    def _own(self) -> Share | None:
+        return next((share for workers, share in self._by_workers.copy().items() if not workers.inherited), None)
 
     def __deepcopy__(self, _: object) -> Shares:
         return self

@@ -9,7 +9,7 @@ from typing import TypeVar
 
 from . import _arguments
 from ._arguments import Duration
-from ._lease import Lease
+from ._lease import Lease, check
 from ._process import Shares
 from ._store import MAX_KEY_LENGTH, MAX_VALUE_BYTES, Guard, Record, Store
 from ._watch import Watch
@@ -178,7 +178,7 @@ def _guard(guard: object) -> Guard | None:
     if guard is None:
         return None
     if isinstance(guard, Lease):
-        guard.check()
+        check(guard._claim)
         return guard.name, guard.token
     # JSON turns the pair into a list, as in the arguments of a Celery task.
     if isinstance(guard, (tuple, list)) and len(guard) == 2:

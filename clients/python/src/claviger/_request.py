@@ -17,7 +17,7 @@ from ._connections import SHORT_WAIT
 from ._errors import ClavigerError, LockBusyError, RejectedError, UnavailableError
 from ._process import Share, closed
 from ._renewals import Renewals, cause_of_loss, valid_seconds
-from ._transport import ANSWER_TIMEOUT, GRACE
+from ._transport import ANSWER_TIMEOUT, GRACE, SECOND_CHANCE
 
 TRY_SECONDS = 4.0
 """How long a call that must not wait is repeated. That is enough for a failover (L7)."""
@@ -37,6 +37,10 @@ class Terms:
     def __init__(self, name: str, ttl: float, more: Mapping[str, object], at_most: float | None = None) -> None:
         self.name, self.ttl, self.more, self.at_most = name, ttl, more, at_most
         self._fields = _encode({"name": name, "ttl_seconds": ttl, **more})[1:-1]
+
+    @property
+    def is_exclusive(self) -> bool:
+        return self.more.get("mode") != "read" and self.more.get("capacity") == self.more.get("permits")
 
     def body(self, label: str, wait: float) -> bytes:
         return f'{{{self._fields}, "label": {_encode(label)}, "wait_seconds": {wait}}}'.encode()
@@ -60,13 +64,12 @@ class Request(Claim):
         self._mutex = _native.mutex()
         self._is_known = False  # Whether a server may know the request.
         self._is_asking = False
-        self._is_ending = False
         self._timer: Timer | None = None
         self._renewals: Renewals | None = None
 
     def start(self) -> None:
         with self._mutex:
-            if self._is_ending:
+            if self.is_ending:
                 return
             is_open = self.share.admit(self)
             if self._deadline < math.inf:
@@ -76,18 +79,23 @@ class Request(Claim):
         elif self._timeout == 0:
             self.share.first_calls.run(functools.partial(self.ask, 0))
         else:
+            if self.name in self.share.holding:
+                self._check_nesting()
             self.share.waiters.join(self)
+
+    def refuse(self) -> None:
+        self._fail(withdrawn(self.name))
 
     def ask(self, wait: float) -> None:
         """Sends PUT until the request is held, queued or refused."""
         with self._mutex:
-            is_needed = self._is_asking = not self._is_ending
+            is_needed = self._is_asking = not self.is_ending
         if not is_needed:
             self.share.waiters.leave(self)
             return
         try:
             answer = self._put(wait)
-            while answer.status == 429 and answer.text("state") == "ready" and not self._is_ending:
+            while answer.status == 429 and answer.text("state") == "ready" and not self.is_ending:
                 answer = self._put(min(wait, SHORT_WAIT))
             self._answered(answer)
         except Exception as failure:
@@ -100,7 +108,7 @@ class Request(Claim):
         left, transport = self._left(), self.share.transport
         if self.decided.is_done or left == math.inf:
             return
-        is_silent = -left > GRACE + 0.5 and steady() - transport.answered_at > ANSWER_TIMEOUT
+        is_silent = -left > GRACE + SECOND_CHANCE + 0.5 and steady() - transport.answered_at > ANSWER_TIMEOUT
         is_overdue = left <= 0 and not self._is_asking
         if is_silent or (is_overdue and transport.has_failed_since(self._began)):
             self._fail(transport.unavailable(self._failed, _PERHAPS if self._is_asking else None))
@@ -112,9 +120,9 @@ class Request(Claim):
 
     def end(self, unused: bool = False) -> None:
         with self._mutex:
-            if self._is_ending:
+            if self.is_ending:
                 return
-            self._is_ending = True
+            self.is_ending = True
         if self.epilogue is None or self._renewals is None:
             self._give_back(unused)
         else:
@@ -124,8 +132,8 @@ class Request(Claim):
         """Ends the request without its holder, who is told of a loss."""
         with self._mutex:
             if self._renewals is None:
-                self.decided.set(failure=self._withdrawn())
-            elif not self._is_ending and not (self.epilogue is not None and self.epilogue.is_due):
+                self.decided.set(failure=withdrawn(self.name))
+            elif not self.is_ending and not (self.epilogue is not None and self.epilogue.is_due):
                 self.validity.lose(cause)
         self.end()
 
@@ -139,6 +147,16 @@ class Request(Claim):
     def _left(self) -> float:
         return self._deadline - steady() - self.share.skipped()
 
+    def _check_nesting(self) -> None:
+        outer = self.share.holding.get(self.name)
+        if isinstance(outer, Request) and outer.owner == self.owner and outer.blocks_owner and not outer.is_ending:
+            if outer._terms.is_exclusive or self._terms.is_exclusive:
+                self.workers.warn(
+                    "this thread or task asks for the lock %r within a block that holds it. Locks are not reentrant, so"
+                    " it waits for itself. Pass the lease to the inner code instead",
+                    self.name,
+                )
+
     def _put(self, longest_wait: float) -> Answer:
         transport = self.share.transport
 
@@ -149,7 +167,7 @@ class Request(Claim):
             return self.call("PUT", "", wait, self._terms.body(self.share.label, wait))
 
         within = min(transport.patience(self._heard_at), self._left())
-        answer = transport.send(self._failed, put, within, since=self._heard_at, needed=lambda: not self._is_ending)
+        answer = transport.send(self._failed, put, within, since=self._heard_at, needed=lambda: not self.is_ending)
         self._heard_at = steady()
         is_queued = answer.status == 429 and answer.text("state") in ("queued", "ready")
         self._is_known |= answer.repeated or is_queued or answer.status in (200, 500)
@@ -173,6 +191,8 @@ class Request(Claim):
         token, seconds = answer.fields.get("token"), valid_seconds(answer, self._terms.ttl)
         if not isinstance(token, int) or seconds is None:
             raise answer.refusal(self._failed)
+        if self.share.shutdown is not None and not self.share.shutdown.admits(self.whole):
+            raise withdrawn(self.name)
         renewals = Renewals(self, self.call, self._terms.ttl, answer.sent, seconds)
         if renewals.validity.remaining() == 0:
             raise UnavailableError(
@@ -182,9 +202,10 @@ class Request(Claim):
         if self._terms.at_most is not None:
             renewals.validity.limit(self._terms.at_most, self.share.skipped)
         with self._mutex:
-            has_crossed = self._is_ending
+            has_crossed = self.is_ending
             if not has_crossed and not self.decided.is_done:
                 self.token, self.validity, self._renewals = token, renewals.validity, renewals
+                self.share.holding[self.name] = self
                 renewals.start()
         if has_crossed:
             # The grant and the withdrawal have crossed (S9).
@@ -205,9 +226,6 @@ class Request(Claim):
         waited = f" after {self._timeout:g} s" if self._timeout else ""
         return LockBusyError(f"the lock {self.name!r} is taken{waited}{holders}")
 
-    def _withdrawn(self) -> RejectedError:
-        return RejectedError(f"{self._failed}: the client was closed. The request is withdrawn")
-
     def _stop_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
@@ -221,11 +239,12 @@ class Request(Claim):
 
     def _give_back(self, unused: bool) -> None:
         if self._renewals is not None:
+            unused = unused or not self.whole.keeps_minimum
             self.share.releases.run(functools.partial(self._release, self._renewals.stop(), unused, steady()))
             return
         self._stop_timer()
         if not self.decided.is_done:
-            self.decided.set(failure=self._withdrawn())
+            self.decided.set(failure=withdrawn(self.name))
         self.share.waiters.leave(self)
         if self._is_asking or self._is_known:
             self.share.withdrawals.run(functools.partial(self._release, False, True, steady()))
@@ -244,6 +263,8 @@ class Request(Claim):
 
     def _forget(self) -> None:
         self.share.members.discard(self)
+        if self.share.holding.get(self.name) is self:
+            self.share.holding.pop(self.name, None)
         self.share.waiters.released(self.name)
         if self._renewals is not None:
             self.validity.settled.set()
@@ -257,6 +278,10 @@ class Request(Claim):
             return transport.send("cannot release", lambda: call, within, since=since)
         except UnavailableError:
             return None
+
+
+def withdrawn(name: str) -> RejectedError:
+    return RejectedError(f"cannot acquire the lock {name!r}: the client was closed. The request is withdrawn")
 
 
 def _holders(answer: Answer) -> str:

@@ -8,12 +8,17 @@ from dataclasses import dataclass
 
 from . import _arguments
 from ._errors import RejectedError
-from ._occurrences import Occurrence
+from ._occurrences import DAY, MAX_SECONDS, Occurrence
 from ._store import MAX_KEY_LENGTH, Record
 
 _PREFIX = ".claviger/once/"
 _FORMAT = 1
 _STATES = ("running", "succeeded", "failed", "abandoned")
+_RETENTION_FOR_CHECK = 400 * DAY
+_MAX_DIGITS = 20
+
+MAX_TEXT_LENGTH = 255
+MAX_LONG_TEXT_LENGTH = 1024
 
 
 def record_key(name: str, key: str) -> str:
@@ -28,6 +33,39 @@ def record_key(name: str, key: str) -> str:
 def summary_key(name: str) -> str:
     """Returns the key of a job's summary. No run has a blank key."""
     return f"{_PREFIX}{name}/ "
+
+
+def start_key(name: str) -> str:
+    return summary_key(name) + " "
+
+
+def retention_for_check(newest: Occurrence, now: float) -> float:
+    """Returns how long a summary or a start is kept (O13)."""
+    return min(MAX_SECONDS, _RETENTION_FOR_CHECK + max(0, newest.due - now))
+
+
+def decoded(value: bytes | str) -> dict[str, str]:
+    """Reads the fields of a record that only serves the check. The first of a name counts."""
+    text = value if isinstance(value, str) else value.decode(errors="replace")
+    return dict(reversed(urllib.parse.parse_qsl(text, keep_blank_values=True)))
+
+
+def number(text: str) -> int:
+    if len(text) > _MAX_DIGITS:
+        raise ValueError("the number is too long")
+    return int(text)
+
+
+def fields_of(own: Occurrence) -> dict[str, object]:
+    times = {"scheduled_ms": own.start, "next_ms": own.next, "due_ms": own.due}
+    return {"schedule": own.schedule, "zone": own.zone, **{name: round(1000 * time) for name, time in times.items()}}
+
+
+def occurrence_of(key: str, fields: dict[str, str]) -> Occurrence:
+    """Raises KeyError or ValueError if the fields are damaged."""
+    start, end, due = (number(fields[f"{time}_ms"]) / 1e3 for time in ("scheduled", "next", "due"))
+    schedule, zone = fields["schedule"][:MAX_LONG_TEXT_LENGTH], fields["zone"][:MAX_TEXT_LENGTH]
+    return Occurrence(key[:MAX_LONG_TEXT_LENGTH], schedule, zone, start, end, due)
 
 
 @dataclass(frozen=True)
@@ -54,14 +92,14 @@ class Run:
             fields = dict(reversed(pairs))
             run = Run(
                 fields["state"].lower(),
-                int(fields["attempts"]),
-                fields["host"],
-                int(fields["token"]),
-                int(fields["started_ms"]),
-                int(fields["duration_ms"]) if "duration_ms" in fields else None,
+                number(fields["attempts"]),
+                fields["host"][:MAX_TEXT_LENGTH],
+                number(fields["token"]),
+                number(fields["started_ms"]),
+                number(fields["duration_ms"]) if "duration_ms" in fields else None,
                 base64.b64decode(fields["result"], b"-_", validate=True) if "result" in fields else None,
             )
-            if int(fields["format"]) == _FORMAT and run.state in _STATES and run.attempts >= 1:
+            if number(fields["format"]) == _FORMAT and run.state in _STATES and run.attempts >= 1:
                 return run
         except (KeyError, ValueError):
             pass
@@ -84,7 +122,6 @@ class Run:
             "deadline_ms": self.deadline_ms,
             "watched": None if self.watched else "false",
         }
-        if own := self.occurrence:
-            fields.update(schedule=own.schedule, zone=own.zone, scheduled_ms=int(1000 * own.start))
-            fields.update(next_ms=int(1000 * own.next), due_ms=int(1000 * own.due))
+        if self.occurrence is not None:
+            fields.update(fields_of(self.occurrence))
         return urllib.parse.urlencode({name: value for name, value in fields.items() if value is not None})

@@ -28,6 +28,9 @@ class Settings:
     label: str | None
     connect_timeout: float
     reconnect_timeout: float
+    password_file: str | None = None
+    has_timeouts: bool = False
+    """Whether the user has limited the wait for a server."""
 
 
 class _Given(NamedTuple):
@@ -46,13 +49,18 @@ def read(url: str | Sequence[str] | None, arguments: Mapping[str, object]) -> Se
         return _first_source(keys, arguments, parsed.options)
 
     label = first("label").get("label")
+    password, connect_timeout = first("password", "password_file"), first("connect_timeout").get("connect_timeout")
+    file = password.get("password_file")
     return Settings(
         parsed.servers,
         _tls(parsed.scheme, first(*_TLS)),
-        _password(first("password", "password_file")),
+        _password(password),
         None if label is None else _arguments.text(label.name, label.value, MAX_LABEL_LENGTH),
-        _connect_timeout(first("connect_timeout").get("connect_timeout")),
+        _connect_timeout(connect_timeout),
         _arguments.seconds("reconnect_timeout", arguments["reconnect_timeout"], 0.001),
+        None if file is None else os.path.abspath(_values.file_name(file.name, file.value)),
+        # The identity tells the default from an equal argument.
+        connect_timeout is not None or arguments["reconnect_timeout"] is not RECONNECT_TIMEOUT,
     )
 
 

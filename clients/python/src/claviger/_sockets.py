@@ -7,11 +7,13 @@ workers share their connections, so they use `_socket`, and `ssl` through its me
 from __future__ import annotations
 
 import _socket
+import contextlib
 import io
 import ssl
 from collections.abc import Callable
 from typing import Any, TypeVar
 
+from . import _native
 from ._url import Server
 
 T = TypeVar("T")
@@ -67,12 +69,38 @@ class Socket:
     def close(self) -> None:
         """Does nothing, because `http.client` calls it before it reads the last answer of a connection."""
 
+    def shut_down(self) -> None:
+        """Ends the connection, and with it the wait of another thread."""
+        with contextlib.suppress(OSError):
+            self._raw.shutdown(_socket.SHUT_RDWR)
+
     def disconnect(self) -> None:
         """Closes the descriptor. In a forked child, that leaves the parent's connection open."""
         try:
             self._raw.close()
         except (AttributeError, OSError):
             pass
+
+
+class Tether:
+    """Lets another worker end a waiting call. The server then frees its place."""
+
+    def __init__(self) -> None:
+        self.is_cut = False
+        self._mutex = _native.mutex()
+        self._socket: Socket | None = None
+
+    def tie(self, socket: Socket | None) -> None:
+        with self._mutex:
+            self._socket = socket
+        if self.is_cut:
+            self.cut()
+
+    def cut(self) -> None:
+        with self._mutex:
+            self.is_cut = True
+            if self._socket is not None:
+                self._socket.shut_down()
 
 
 class _Reader(io.RawIOBase):

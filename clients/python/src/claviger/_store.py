@@ -7,7 +7,7 @@ import os
 import re
 import urllib.parse
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._answer import Answer, Call
@@ -33,6 +33,8 @@ class Record:
     value: bytes
     version: int
     """Greater than the version of every earlier write of the key."""
+    time_left: float | None = field(default=None, compare=False)
+    """In a watch, the seconds until the record expires, or None if it never does. Other calls do not tell."""
 
     @property
     def text(self) -> str:

@@ -9,30 +9,29 @@ from collections.abc import Iterator
 
 from . import _runs
 from ._errors import ClavigerError
-from ._occurrences import DAY, MAX_SECONDS, Occurrence
+from ._occurrences import Occurrence
 from ._process import Share
 from ._runs import Run
 from ._store import Guard, Store
 
 _FORMAT = "1"
-_RETENTION = 400 * DAY
 _PATIENCE = 10.0
 _MAX_CLOCK_DIFFERENCE = 3600
-
-
-def _fields(text: str) -> dict[str, str]:
-    return dict(urllib.parse.parse_qsl(text, keep_blank_values=True))
+# A longer copy could keep the summary from being written again.
+_MAX_COPY_LENGTH = 32 * 1024
 
 
 class _Copy:
     """A run in a summary. Raises KeyError or ValueError if its text is damaged."""
 
     def __init__(self, key: str, text: str) -> None:
-        fields = _fields(text)
-        self.key, self.text, self.host = key, text, fields["host"]
+        if len(text) > _MAX_COPY_LENGTH or len(key) > _runs.MAX_LONG_TEXT_LENGTH:
+            raise ValueError("the copy is too long")
+        fields = _runs.decoded(text)
+        self.key, self.text, self.host = key, text, fields["host"][: _runs.MAX_TEXT_LENGTH]
         self.has_succeeded = fields["state"] == "succeeded"
-        started, start, end, due = (int(fields[f"{time}_ms"]) / 1e3 for time in ("started", "scheduled", "next", "due"))
-        self.occurrence = Occurrence(key, fields["schedule"], fields["zone"], start, end, due)
+        self.occurrence = _runs.occurrence_of(key, fields)
+        started, start, end = _runs.number(fields["started_ms"]) / 1e3, self.occurrence.start, self.occurrence.next
         # A late repetition does not become the newest run.
         self.place = min(max(started, start), end - 0.001)
 
@@ -65,6 +64,7 @@ class Summary:
                 self._before = before
             elif record is not None:
                 store.delete(self._key, None, self._guard)
+                store.delete(_runs.start_key(self._name), None, self._guard)
             if not (run.state == "succeeded" and last and last.has_succeeded and last.occurrence.due == self._own.due):
                 self.update(run)
 
@@ -87,7 +87,7 @@ class Summary:
             success = self._newest([each for each in copies if each.has_succeeded])
             if success is not None and success is not newest:
                 fields.update(success_key=success.key, success=success.text)
-            ttl = min(MAX_SECONDS, _RETENTION + max(0, newest.occurrence.due - self._now))
+            ttl = _runs.retention_for_check(newest.occurrence, self._now)
             store.put(self._key, urllib.parse.urlencode(fields).encode(), ttl, None, self._guard)
 
     def _newest(self, copies: list[_Copy]) -> _Copy | None:
@@ -108,7 +108,7 @@ class Summary:
 
 
 def _copies(value: bytes) -> Iterator[_Copy]:
-    fields = _fields(value.decode(errors="replace"))
+    fields = _runs.decoded(value)
     for field in ("run", "success") if fields.get("format") == _FORMAT else ():
-        with contextlib.suppress(KeyError, ValueError, OverflowError):
+        with contextlib.suppress(KeyError, ValueError):
             yield _Copy(fields[f"{field}_key"], fields[field])

@@ -22,6 +22,8 @@ ANSWER_TIMEOUT = 4.0
 """The time after which a call moves on to the next server. Except in a burst, a server answers within 3 s."""
 GRACE = 3.0
 """The time by which a call may exceed its limit, so that each server gets its turn."""
+SECOND_CHANCE = 1.5
+"""The time that a call gets beyond that, on a new connection, if an idle one has failed."""
 
 _MAX_PAUSE = 0.25
 _TRY_AGAIN = (408, 502, 503, 504)
@@ -36,6 +38,10 @@ class _NoAnswer(NamedTuple):
     sent: bool
     timed_out: bool = False
     lasting: bool = False
+    """Whether a repetition cannot help."""
+    is_tls: bool = False
+    """Whether the two sides disagree about TLS. A restart can look the same for a moment."""
+    was_idle: bool = False
 
 
 class Outage(NamedTuple):
@@ -44,6 +50,7 @@ class Outage(NamedTuple):
     began: float
     latest: float
     cause: str
+    is_tls: bool
 
 
 class Transport:
@@ -79,7 +86,8 @@ class Transport:
         """Returns the error for a call that others have shown to be hopeless."""
         outage = self.outage
         silent = dict.fromkeys(self._settings.servers, "no answer in time")
-        return _unavailable(failed, _cause(silent) if outage is None else outage.cause, perhaps)
+        cause = _cause(silent) if outage is None else outage.cause
+        return _unavailable(failed, cause, perhaps, outage is not None and outage.is_tls)
 
     def send(
         self,
@@ -90,11 +98,13 @@ class Transport:
         since: float = math.inf,
         answer_timeout: float = ANSWER_TIMEOUT,
         needed: Callable[[], bool] = lambda: True,
+        on_failure: Callable[[str], None] | None = None,
     ) -> Answer:
         """Returns the first answer, or raises UnavailableError with a message that begins with `failed`.
 
         The call is repeated for `within` seconds, and only while it is `needed`. Without any time left, it is sent
-        once, unless other calls have failed since the time `since`.
+        once, unless other calls have failed since the time `since`. The failure of a connection that had been idle
+        is no proof of an outage, so another round always follows it.
         """
         if within <= 0 and self.has_failed_since(since):
             raise self.unavailable(failed)
@@ -102,42 +112,56 @@ class Transport:
         deadline = began + within
         reasons: dict[Server, str] = {}
         lasting: set[Server] = set()
-        repeated, pause = False, 0.02
+        refusing: set[Server] = set()
+        repeated, pause, has_doubted, is_last_chance = False, 0.02, False, False
         while True:
-            timed_out, first, round_began = False, self._current, steady()
+            timed_out, is_in_doubt, first, round_began = False, False, self._current, steady()
             for turn in range(len(servers)):
                 call, index = make_call(), (first + turn) % len(servers)
                 share = (max(deadline, began) + GRACE - steady() - min(call.wait, GRACE)) / (len(servers) - turn)
-                result = self._exchange(servers[index], call, max(0.1, min(answer_timeout, share)), repeated)
+                timeout = SECOND_CHANCE / len(servers) if is_last_chance else max(0.1, min(answer_timeout, share))
+                result = self._exchange(servers[index], call, timeout, repeated)
                 if isinstance(result, Answer):
                     self._current, self.answered_at, self.outage = index, steady(), None
                     return result
                 reasons[servers[index]] = result.reason
                 repeated |= result.sent
                 timed_out |= result.timed_out
+                is_in_doubt |= result.was_idle and not has_doubted
                 if result.lasting:
                     lasting.add(servers[index])
+                (refusing.add if result.is_tls else refusing.discard)(servers[index])
                 if self._current == index and result.reason != _NO_FILES:
                     self._current = (index + 1) % len(servers)
                 if not needed():
                     break
+                if on_failure is not None:
+                    on_failure(_cause(reasons))
             else:
-                if self.answered_at < round_began:
+                if self.answered_at < round_began and not is_in_doubt:
                     now, outage = steady(), self.outage
-                    self.outage = Outage(now if outage is None else outage.began, now, _cause(reasons))
+                    first_failure = now if outage is None else outage.began
+                    self.outage = Outage(first_failure, now, _cause(reasons), refusing == set(servers))
             if timed_out:
                 answer_timeout *= 2  # The servers may only be slow (L10).
+            if is_in_doubt and needed():
+                has_doubted, is_last_chance = True, steady() >= deadline
+                continue
             _native.sleep(min(pause * _random.uniform(0.5, 1), deadline - steady()))
             pause = min(2 * pause, _MAX_PAUSE)
             if steady() >= deadline or lasting == set(servers) or not needed():
-                raise _unavailable(failed, _cause(reasons), call.perhaps if repeated and call.method != "GET" else None)
+                perhaps = call.perhaps if repeated and call.method != "GET" else None
+                raise _unavailable(failed, _cause(reasons), perhaps, refusing == set(servers))
 
     def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer | _NoAnswer:
         try:
             answer = self.network.exchange(server, call, timeout, repeated)
         except BrokenExchange as broken:
-            return self._no_answer(server, broken.cause, broken.sent)
-        return _NoAnswer(answer.reason, sent=True) if answer.status in _TRY_AGAIN else answer
+            result = self._no_answer(server, broken.cause, broken.sent)
+            return result._replace(is_tls=_is_about_tls(broken.cause), was_idle=broken.was_idle)
+        if answer.status in _TRY_AGAIN and not (call.tether is not None and answer.code == "overloaded"):
+            return _NoAnswer(answer.reason, sent=True)
+        return answer
 
     def _no_answer(self, server: Server, failure: Exception, sent: bool) -> _NoAnswer:
         """Describes a failure without the texts of `http.client`, which can quote the call."""
@@ -165,6 +189,11 @@ class Transport:
         return _NoAnswer(reason, sent)
 
 
+def _is_about_tls(failure: Exception) -> bool:
+    reason = getattr(failure, "reason", None) if isinstance(failure, ssl.SSLError) else None
+    return any(word in (reason or "") for word in ("CERTIFICATE", "UNKNOWN_CA", "HANDSHAKE_FAILURE", "VERSION"))
+
+
 def _cannot_open_a_socket() -> bool:
     """Without a free descriptor, the resolver reports an unknown host."""
     try:
@@ -180,5 +209,7 @@ def _cause(reasons: dict[Server, str]) -> str:
     return f"no server is available ({'; '.join(f'{server}: {reason}' for server, reason in reasons.items())})"
 
 
-def _unavailable(failed: str, cause: str, perhaps: str | None) -> UnavailableError:
-    return UnavailableError(f"{failed}: {cause}. {perhaps or NOTHING}", maybe_applied=perhaps is not None)
+def _unavailable(failed: str, cause: str, perhaps: str | None, is_lasting: bool) -> UnavailableError:
+    error = UnavailableError(f"{failed}: {cause}. {perhaps or NOTHING}", maybe_applied=perhaps is not None)
+    error._is_lasting = is_lasting
+    return error

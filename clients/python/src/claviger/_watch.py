@@ -4,37 +4,51 @@ from __future__ import annotations
 
 import collections
 import functools
+import math
+import random
 import urllib.parse
 from typing import Generic, TypeVar
 
 from ._answer import Call
 from ._background import Lane
+from ._clock import steady
 from ._errors import AccessDeniedError, ClavigerError
 from ._pending import Pending
-from ._process import Share, Shares
+from ._process import Share, Shares, closed
+from ._sockets import Tether
 from ._store import Store
-from ._watched import Watched
+from ._watched import Growth, Watched
 
 C = TypeVar("C")
 
 _WAIT = 10
 _POLL_INTERVAL = 0.5
 _RETRY_PAUSE = 2.0
+_WARN_AFTER = 5.0
+# A program that has not asked for this long may have missed any number of changes.
+_MAX_ABSENCE = 10.0
 _START = "0"
+_HEADERS = {"Prefer": "return=minimal"}
+# The application's generator may be seeded.
+_random = random.Random()
 
 
 class _Round:
     """One question to the server. It ends early with its watch or its client."""
 
+    whole = None
+
     def __init__(self, share: Share) -> None:
         self.share = share
         self.store = Store(share.transport)
+        self.tether = Tether()
         self.lane = Lane(share.workers, 1)
         self.ended: Pending[None] = Pending(share.workers)
 
     def abort(self, cause: str = "") -> None:
         self.store.is_needed = False
         self.ended.set()
+        self.share.workers.submit(self.tether.cut)
 
 
 class Watch(Generic[C]):
@@ -45,30 +59,58 @@ class Watch(Generic[C]):
     """
 
     def __init__(self, shares: Shares, watched: Watched[C]) -> None:
-        shares.check_open()
+        if shares.is_closed:
+            raise closed()
         self._shares, self._watched = shares, watched
         self._changes: collections.deque[C] = collections.deque()
         self._round: _Round | None = None
         self._position = _START
         self._polled: C | None = None
         self._pause = 0.0
-        self._has_begun = self._is_failing = self._is_closed = False
+        self._growth = Growth()
+        self._has_begun = self._has_warned = self._is_closed = self._is_partial = False
+        self._failing_since: float | None = None
+        self._is_behind = True  # Whether the program may lack changes.
+        self._has_all = False  # Whether it lacks only those in `_changes`.
+        self._left_at = math.inf
+
+    @property
+    def is_current(self) -> bool:
+        """Whether the program knows the present state, as far as the client can tell. It never blocks.
+
+        It is False before the first snapshot, from a failed call until the loop has caught up, while the loop has not
+        asked for 10 s, and after the end.
+        """
+        return not (self._is_behind or self._has_ended or steady() - self._left_at > _MAX_ABSENCE)
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether the identity's roles cover only a part of the prefix, so that names may be hidden."""
+        return self._is_partial
 
     def __iter__(self) -> Watch[C]:
         return self
 
     def __next__(self) -> C:
-        while (pending := self._awaited()) is not None:
-            pending.wait()
-        return self._take(StopIteration)
+        try:
+            self._resume()
+            while (pending := self._awaited()) is not None:
+                pending.wait()
+            return self._take(StopIteration)
+        finally:
+            self._left_at = steady()
 
     def __aiter__(self) -> Watch[C]:
         return self
 
     async def __anext__(self) -> C:
-        while (pending := self._awaited()) is not None:
-            await pending.wait_async()
-        return self._take(StopAsyncIteration)
+        try:
+            self._resume()
+            while (pending := self._awaited()) is not None:
+                await pending.wait_async()
+            return self._take(StopAsyncIteration)
+        finally:
+            self._left_at = steady()
 
     def close(self) -> None:
         """Ends the iteration, also while it waits. A loop that is left with `break` does not need this."""
@@ -93,9 +135,16 @@ class Watch(Generic[C]):
         current = self._round
         return self._is_closed or self._shares.is_closed or (current is not None and current.share.is_closed)
 
+    def _resume(self) -> None:
+        if steady() - self._left_at > _MAX_ABSENCE:
+            self._is_behind, self._has_all = True, False
+        self._left_at = math.inf
+
     def _take(self, end: type[Exception]) -> C:
         if self._has_ended:
             raise end
+        if self._has_all and len(self._changes) == 1:
+            self._is_behind = False
         return self._changes.popleft()
 
     def _awaited(self) -> Pending[None] | None:
@@ -122,31 +171,74 @@ class Watch(Generic[C]):
 
     def _fetch(self, current: _Round) -> None:
         try:
-            self._changes.extend(self._ask(current.store))
-            self._has_begun, self._is_failing = True, False
+            self._ask(current)
         except ClavigerError as failure:
+            self._is_behind, self._has_all = True, False
+            if self._has_ended:
+                raise
             # An error without a code comes from the network or from a proxy.
             is_passing = getattr(failure, "code", "") in ("", "limit_reached")
-            if not (self._has_begun and is_passing) or isinstance(failure, AccessDeniedError) or self._has_ended:
+            if not (self._has_begun and is_passing) or isinstance(failure, AccessDeniedError):
+                # The task or the future that gets the exception may never be asked for it.
+                current.share.workers.warn("%s. The watch has ended", failure)
                 raise
-            if not self._is_failing:
-                current.share.workers.warn("%s. The watch goes on trying", failure)
-            self._pause, self._is_failing = _RETRY_PAUSE, True
+            self._failed(current, str(failure), is_overdue=True)
+            self._pause = _RETRY_PAUSE
 
-    def _ask(self, store: Store) -> list[C]:
-        watched, wait = self._watched, 0 if self._position == _START else _WAIT
+    def _failed(self, current: _Round, message: str, *, is_overdue: bool = False) -> None:
+        self._is_behind, self._has_all = True, False
+        if self._failing_since is None:
+            self._failing_since = steady()
+        if not self._has_warned and (is_overdue or steady() - self._failing_since >= _WARN_AFTER):
+            self._has_warned = True
+            current.share.workers.warn("%s. The watch goes on trying", message)
+
+    def _ask(self, current: _Round) -> None:
+        watched, transport, since = self._watched, current.share.transport, steady()
         selection = {"of": watched.of, "prefix" if watched.is_prefix else "name": watched.name}
-        query = urllib.parse.urlencode({**selection, "after": self._position, "wait": wait})
-        answer = store.read(watched.failed, Call("GET", f"changes?{query}", wait=wait))
+
+        def call() -> Call:
+            wait = 0 if self._position == _START or self._is_behind else _WAIT
+            query = urllib.parse.urlencode({**selection, "after": self._position, "wait": wait})
+            return Call("GET", f"changes?{query}", None, _HEADERS, wait, tether=current.tether)
+
+        def on_failure(cause: str) -> None:
+            if self._has_begun:
+                self._failed(current, f"{watched.failed}: {cause}")
+
+        def needed() -> bool:
+            return current.store.is_needed
+
+        within = transport.patience(since)
+        answer = transport.send(watched.failed, call, within, since=since, needed=needed, on_failure=on_failure)
+        if answer.status == 503:  # The server is healthy, and serves other watches first.
+            self._failed(current, f"{watched.failed}: {answer.reason}")
+            self._pause = _random.uniform(0.1, 1)
+            return
         if answer.status == 404:
-            return self._poll(store)
+            return self._received(current, self._poll(current.store), has_all=True)
         items = answer.fields.get("snapshot", answer.fields.get("changes"))
         if answer.status != 200 or not isinstance(items, list) or not answer.text("position"):
             raise answer.refusal(watched.failed)
         self._position, self._polled, self._pause = answer.text("position"), None, 0
-        if "snapshot" in answer.fields:
-            return [watched.snapshot(items)]
-        return [change for change in map(watched.change, items) if change is not None]
+        self._is_partial = answer.fields.get("partial") is True
+        changes = [watched.snapshot(items)] if "snapshot" in answer.fields else map(watched.change, items)
+        has_all = answer.fields.get("more") is not True
+        self._received(current, [change for change in changes if change is not None], has_all=has_all)
+
+    def _received(self, current: _Round, changes: list[C], *, has_all: bool) -> None:
+        for change in changes:
+            if self._watched.is_prefix and self._growth.passes_limit(change):
+                current.share.workers.warn(
+                    "the watch of the %s %r has grown beyond 10,000 entries or 4 MiB. It will fail at its next"
+                    " snapshot, as after a restart. Use a longer prefix",
+                    self._watched.of,
+                    self._watched.name,
+                )
+        self._has_begun, self._has_warned, self._failing_since, self._has_all = True, False, None, has_all
+        self._changes.extend(changes)
+        if has_all and not changes:
+            self._is_behind = False
 
     def _poll(self, store: Store) -> list[C]:
         """Serves a server without watches: each difference gives a snapshot."""

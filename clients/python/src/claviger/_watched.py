@@ -17,6 +17,7 @@ C = TypeVar("C")
 T = TypeVar("T")
 
 _MAX_ENTRIES = 10_000
+_MAX_BYTES = 4 << 20
 _MAX_LISTED_HOLDERS = 100
 
 
@@ -75,7 +76,9 @@ class WatchedLocks(Watched[LockChange]):
     def change(self, item: dict[str, Any]) -> LockChange | None:
         if item["type"] == "granted":
             return Granted(_holder(item))
-        return Ended(_holder(item), item["cause"], item["held_seconds"]) if item["type"] == "ended" else None
+        if item["type"] != "ended":
+            return None
+        return Ended(_holder(item), item["cause"], item["held_seconds"], item.get("free", False))
 
     def read(self, store: Store, before: LockChange | None) -> LockChange:
         names = sorted(set(self._limited(store.lock_names(self.name)))) if self.is_prefix else [self.name]
@@ -88,9 +91,44 @@ class WatchedLocks(Watched[LockChange]):
         )
 
 
+class Growth:
+    """Follows the size that the next snapshot would have."""
+
+    def __init__(self) -> None:
+        self._sizes: dict[object, int] | None = {}
+        self._total = 0
+
+    def passes_limit(self, change: object) -> bool:
+        """Notes a change. Returns True for the first one since a snapshot that makes the next one too large."""
+        if isinstance(change, (RecordSnapshot, LockSnapshot)):
+            self._sizes, self._total = {}, 0
+        if self._sizes is None:
+            return False
+        for key, size in _entries(change):
+            self._total += (size or 0) - self._sizes.pop(key, 0)
+            if size is not None:
+                self._sizes[key] = size
+        if len(self._sizes) > _MAX_ENTRIES or self._total > _MAX_BYTES:
+            self._sizes = None
+        return self._sizes is None
+
+
+def _entries(change: object) -> list[tuple[object, int | None]]:
+    """Returns the size of each entry that a change sets, and None for one that it removes."""
+    if isinstance(change, (RecordSnapshot, Put)):
+        records = change.records if isinstance(change, RecordSnapshot) else (change.record,)
+        return [(each.key, len(each.key) + len(each.value)) for each in records]
+    if isinstance(change, (LockSnapshot, Granted)):
+        holders = change.holders if isinstance(change, LockSnapshot) else (change.holder,)
+        return [((each.name, each.token), len(each.name + each.label + (each.actor or ""))) for each in holders]
+    if isinstance(change, Ended):
+        return [((change.holder.name, change.holder.token), None)]
+    return [(change.key, None)] if isinstance(change, Removed) else []
+
+
 def _record(item: dict[str, Any]) -> Record:
-    return Record(item["key"], base64.b64decode(item["value_base64"]), item["version"])
+    return Record(item["key"], base64.b64decode(item["value_base64"]), item["version"], item.get("ttl_seconds"))
 
 
 def _holder(item: dict[str, Any]) -> Holder:
-    return Holder(item["name"], item["token"], item["permits"], item["label"])
+    return Holder(item["name"], item["token"], item["permits"], item["label"], item.get("actor"))

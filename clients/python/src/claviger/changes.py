@@ -45,6 +45,7 @@ class Holder:
     token: int
     permits: int
     label: str
+    actor: str | None = None
 
 
 @dataclass(frozen=True)
@@ -66,6 +67,8 @@ class Ended:
     """Such as "released", "lease_expired" or "revoked". Later servers may have more."""
     held: float
     """The seconds since the grant."""
+    free: bool = False
+    """Whether the lock became free: this was its last holder, and no other follows at once."""
 
 
 RecordChange = Union[RecordSnapshot, Put, Removed]

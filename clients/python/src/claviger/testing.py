@@ -89,8 +89,8 @@ class MemoryServer:
         return self._memory.waiters(name)
 
     def close(self) -> None:
-        """Closes all clients."""
-        for closing in [shares.close() for shares in self._shares]:
+        """Closes all clients at once. Their holders see a loss."""
+        for closing in [shares.abort() for shares in self._shares]:
             if closing is not None:
                 closing.wait(RELEASE_TIMEOUT)
 

@@ -151,7 +151,7 @@ def test_a_coroutine_awaits_the_loss(client, name):
     async def main():
         async with client.lock(name) as lease:
             assert not await lease.lost.wait_async(0.01)
-            asyncio.get_running_loop().call_soon(client.close)
+            asyncio.get_running_loop().call_soon(client.close, 0)
             await lease.lost
 
     with pytest.raises(claviger.LockLostError, match="closed"):

@@ -16,8 +16,9 @@ def test_K2_conditions(client, name):
     assert records.get(key) == claviger.Record(key, bytes(range(256)), first)
     second = records.put(key, "", if_version=first)
     for condition in ({"if_absent": True}, {"if_version": first}):
-        with pytest.raises(claviger.ConflictError):
+        with pytest.raises(claviger.ConflictError) as conflict:
             records.put(key, "no", **condition)
+        assert str(conflict.value).count("Nothing was changed") == 1
     with pytest.raises(claviger.ConflictError):
         records.delete(key, if_version=first)
     assert asyncio.run(records.get_async(key)).value == b""
@@ -109,7 +110,7 @@ def test_a_damaged_or_newer_run_stops_the_job(client, name, value):
         client.once(name, "v1").run(pytest.fail)
 
 
-def test_a_success_is_not_retried_after_the_client_was_closed(client, name, threads):
-    running = threads.submit(client.once(name, "v1").run, lambda attempt: client.close())
+def test_a_success_is_not_retried_after_the_client_has_ended(client, name, threads):
+    running = threads.submit(client.once(name, "v1").run, lambda attempt: client._shares.abort().result())
     # The retries would last a minute.
     assert isinstance(running.exception(30), claviger.RejectedError)

@@ -3,8 +3,9 @@
 import asyncio
 import json
 import logging
+import pickle
 from datetime import datetime, timedelta, timezone
-from urllib.parse import parse_qs
+from urllib.parse import parse_qs, urlencode
 from zoneinfo import ZoneInfo
 
 import claviger
@@ -27,7 +28,8 @@ def test_O7_a_scheduled_time_has_one_run_in_any_zone(client, name, caplog):
     assert client.once_at(name, EVENING, EVENING + DAY).run(nothing).key == "2026-03-30T18:30Z"
     assert not client.once_at(name, EVENING.astimezone(timezone.utc), EVENING + DAY).run(pytest.fail)
     assert "'2026-03-30T18:30Z' does not run" in caplog.text
-    assert client.once_at(name, EVENING + timedelta(seconds=7.3), EVENING + DAY).key == "2026-03-30T18:30:07Z"
+    with pytest.warns(UserWarning, match="fraction of a second.*planned_times"):
+        assert client.once_at(name, EVENING + timedelta(seconds=7.3), EVENING + DAY).key == "2026-03-30T18:30:07Z"
 
 
 def test_wrong_times_and_limits_are_named(client, name):
@@ -100,7 +102,7 @@ def test_O13_the_command_line_reads_the_summary(client, server, name):
     assert (found["state"], found["last_run"]["key"]) == ("ok", jobs[0].key)
     assert found["due"][:19] == (now + DAY + timedelta(minutes=5)).isoformat()[:19]
     assert client.once_per(name, "day", watched=False).run(nothing)
-    assert client.records.get(f".claviger/once/{name}/ ") is None
+    assert [client.records.get(f".claviger/once/{name}/{spaces}") for spaces in (" ", "  ")] == [None, None]
 
 
 def test_O13_a_summary_of_the_first_format_keeps_its_success(client, name):
@@ -146,3 +148,51 @@ def test_O10_the_limit_cancels_a_coroutine_whose_lock_stays_until_it_ends():
         with pytest.raises(claviger.LockLostError, match="at_most"):
             asyncio.run(job.run_async(hang))
         assert held == [True] and job.run(lambda attempt: str(attempt.number)).text == "2"
+
+
+def stored(client, name, key):
+    return {field: values[0] for field, values in parse_qs(client.records.get(f".claviger/once/{name}/{key}").text).items()}
+
+
+def test_O11_a_tolerance_counts_from_the_expected_run(client, name):
+    key = client.once_at(name, EVENING, EVENING + DAY, tolerance=timedelta(hours=1)).run(nothing).key
+    assert int(stored(client, name, key)["due_ms"]) == 1000 * ((EVENING + DAY).timestamp() + 3600)
+    key = client.once_per(name + "h", "hour", tolerance=60).run(nothing).key
+    run = stored(client, name + "h", key)
+    assert int(run["due_ms"]) - int(run["next_ms"]) == 3_660_000
+    with pytest.raises(ValueError, match="tolerance"):
+        client.once_per(name, "hour", tolerance=0)
+
+
+def test_O19_a_start_that_never_gets_its_lock_makes_the_job_known(client, server, name):
+    past = EVENING.replace(year=2026, month=1)
+    with client.lock(name), pytest.raises(claviger.LockBusyError):
+        client.once_at(name, past, past + DAY, timeout=0, watched=False).run(pytest.fail)
+    assert client.records.list(f".claviger/once/{name}/") == []
+    with client.lock(name), pytest.raises(claviger.LockBusyError):
+        client.once_at(name, past, past + DAY, timeout=0).run(pytest.fail)
+    assert stored(client, name, "  ")["key"] == "2026-01-30T19:30Z"
+    if hasattr(server, "command"):
+        jobs = json.loads(server.command("once", "check", "--json").stdout)["jobs"]
+        assert [job["state"] for job in jobs if job["name"] == name] == ["overdue"]
+
+
+def test_O12_the_fields_that_other_clients_write_are_limited(client, name, caplog):
+    times = "started_ms=1&scheduled_ms=1&next_ms=2&due_ms=3"
+    for day, length in enumerate((5000, 380_000)):
+        copy = f"state=succeeded&host={length * 'h'}&schedule=a&zone=&{times}"
+        client.records.put(f".claviger/once/{name}/ ", urlencode({"format": 1, "run_key": "a", "run": copy}))
+        with pytest.raises(ZeroDivisionError):
+            client.once_at(name, EVENING + day * DAY, EVENING + 9 * DAY).run(lambda _: 1 / 0)
+    assert "success" not in stored(client, name, " ")
+    until(lambda: "but its last run" in caplog.text)
+    assert 256 * "h" not in caplog.text
+    client.records.put(f".claviger/once/{name}/v1", f"format=1&state=failed&attempts=3&host={5000 * 'h'}&token=1&{times}")
+    with pytest.raises(claviger.AttemptsExhaustedError, match=" on h{255} failed"):
+        client.once(name, "v1").run(pytest.fail)
+
+
+@pytest.mark.real
+def test_a_job_is_pickled(client, name):
+    for job in client.once(name, "v1"), client.once_per(name + "a", "month", zone=BERLIN), client.once_at(name, EVENING, EVENING + DAY):
+        assert pickle.loads(pickle.dumps(job)).run(nothing) and not job.run(pytest.fail)

@@ -4,7 +4,8 @@ import asyncio
 
 import claviger
 import pytest
-from claviger import Record
+from claviger import Record, _watch, _watched
+from claviger._answer import Answer
 from claviger._connections import Connections
 from claviger.changes import Granted, Holder, LockSnapshot, Put, RecordSnapshot, Removed
 from servers import LIMIT, recipe, until
@@ -84,12 +85,13 @@ def test_the_example_of_the_guide(server, client, start):
 
 
 @pytest.mark.real
-def test_a_snapshot_can_be_large_up_to_its_limit(client, name):
+def test_a_snapshot_can_be_large_up_to_its_limit(client, name, caplog):
     for number in range(12):
         client.records.put(f"{name}/{number:02}", 380_000 * "a")
     assert len(next(client.records.watch(name + "/0")).records) == 10
     with pytest.raises(claviger.RejectedError, match="longer prefix"):
         next(client.records.watch(name))
+    until(lambda: "The watch has ended" in caplog.text)
     for number in range(12):
         client.records.delete(f"{name}/{number:02}")
 
@@ -99,15 +101,17 @@ def test_W3_only_a_watch_that_has_begun_outlasts_an_outage(client, proxy, name, 
     with claviger.connect(proxy.url, reconnect_timeout=0.1) as cut_off:
         watch = cut_off.records.watch(name)
         next(watch)
+        assert watch.is_current
         proxy("refuse")
         proxy("cut")
         change = threads.submit(next, watch)
         with pytest.raises(claviger.UnavailableError):
             next(cut_off.watch(name))
         until(lambda: "goes on trying" in caplog.text)
+        assert not watch.is_current
         version = client.records.put(name, "a")
         proxy("heal")
-        assert change.result(LIMIT) == Put(Record(name, b"a", version))
+        assert change.result(LIMIT) == Put(Record(name, b"a", version)) and watch.is_current
 
 
 @pytest.mark.real
@@ -123,3 +127,73 @@ def test_W1_on_an_older_server_each_difference_gives_a_snapshot(client, name, mo
     with client.lock(key) as lease:
         holder = Holder(key, lease.token, 1, "the test")
         assert [next(each) for each in watches] == 2 * [RecordSnapshot((record,)), LockSnapshot((holder,))]
+
+
+def test_the_events_have_the_fields_of_the_other_languages(client, name):
+    locks, records = client.watch(name), client.records.watch(name)
+    next(locks), next(records)
+    with client.lock(name, capacity=2, actor="job-7", timeout=0), client.lock(name, capacity=2, timeout=0):
+        client.records.put(name, "a", ttl=3600)
+        client.records.put(name, "b")
+    changes = [next(locks) for _ in range(4)]
+    assert [each.holder.actor for each in changes] == ["job-7", None, None, "job-7"]
+    assert [each.free for each in changes[2:]] == [False, True]
+    assert 3000 < next(records).record.time_left <= 3600 and next(records).record.time_left is None
+
+
+def test_a_watch_is_current_while_its_loop_asks(client, name, monkeypatch):
+    watch = client.records.watch(name)
+    assert not watch.is_current
+    next(watch)
+    assert watch.is_current and not watch.is_partial
+    for text in "ab":
+        client.records.put(name, text)
+    monkeypatch.setattr(_watch, "steady", lambda now=_watch.steady: now() + 11)
+    assert not watch.is_current
+    assert [(next(watch).record.text, watch.is_current) for _ in "ab"] == [("a", False), ("b", True)]
+    watch.close()
+    assert not watch.is_current
+
+
+def test_a_prefix_that_outgrows_a_snapshot_gets_one_warning(client, name, monkeypatch, caplog):
+    monkeypatch.setattr(_watched, "_MAX_ENTRIES", 2)
+    watch = client.records.watch(name)
+    next(watch)
+    for key in "aabcd":
+        assert "has grown" not in caplog.text or key == "d"
+        client.records.put(name + key, "")
+        next(watch)
+    until(lambda: caplog.text.count("has grown beyond") == 1)
+
+
+@pytest.mark.real
+def test_a_closed_watch_ends_its_call_at_once(client, name, threads, monkeypatch):
+    monkeypatch.setattr(_watch, "_WAIT", 25)
+    watch = client.watch_prefix(name)
+    next(watch)
+    loop = threads.submit(list, watch)
+    socket = until(lambda: watch._round and watch._round.tether._socket)
+    watch.close()
+    assert loop.result(LIMIT) == [] and until(lambda: watch._round.tether.is_cut)
+    until(lambda: socket._raw.fileno() == -1)
+    assert client._shares.current().transport.outage is None
+
+
+@pytest.mark.real
+def test_a_first_snapshot_waits_for_its_turn(server, name, monkeypatch):
+    def overloaded(self, server, call, timeout, repeated, exchange=Connections.exchange):
+        answer = exchange(self, server, call, timeout, repeated)
+        return Answer(server, 503, b'{"code": "overloaded"}', "", answer.sent, False) if next(refusals, 0) else answer
+
+    refusals = iter([1])
+    monkeypatch.setattr(Connections, "exchange", overloaded)
+    with server.connect(connect_timeout=0.001) as client:
+        assert next(client.records.watch(name)) == RecordSnapshot(())
+
+
+@pytest.mark.real
+def test_a_first_snapshot_that_breaks_off_is_repeated(client, proxy, name):
+    client.records.put(name, 100_000 * "a")
+    proxy("cutAfter", "TO_CLIENT", 50_000)
+    with claviger.connect(proxy.url, connect_timeout=0.001) as cut_off:
+        assert len(next(cut_off.records.watch(name)).records) == 1

@@ -1,0 +1,60 @@
+"""The name of a lock with fields such as `account/{account_id}`, which the arguments of each call fill."""
+
+from __future__ import annotations
+
+import inspect
+import re
+import string
+from collections.abc import Callable, Mapping
+
+from . import _arguments, _mistakes
+
+_FIELD = re.compile(r"\{(?:[A-Za-z_]\w*(?:\.\w+|\[\w+\])*(?:![rsa])?(?::[^{}\s\"]*)?|[0-9]?)\}")
+
+
+def check_literal(name: str) -> None:
+    """All callers would share one lock, whatever their arguments."""
+    if _FIELD.search(name):
+        # Python remembers each text of a warning, so only a constant may appear in it.
+        shown = f"the name {name!r}" if name in _mistakes.calling_frame().f_code.co_consts else "this name"
+        _mistakes.warn(
+            f"{shown} has a field in braces, but is used as it is, so all callers share one lock. Write an f-string."
+            " For a decorator, template=True fills it from the arguments, and template=False keeps the braces"
+        )
+
+
+class Template:
+    """Has the syntax of `str.format`, with the parameters of a function as its fields."""
+
+    def __init__(self, text: str, function: Callable[..., object]) -> None:
+        self._text = text
+        self._signature = inspect.signature(function)
+        parameters = self._signature.parameters
+        self._rest = next((each.name for each in parameters.values() if each.kind is each.VAR_KEYWORD), None)
+        try:
+            fields = [field for _, field, _, _ in string.Formatter().parse(text) if field is not None]
+        except ValueError as failure:
+            raise ValueError(f"the template {text!r} is invalid: {failure}. Write a brace as {{{{ or }}}}") from None
+        if not fields:
+            raise ValueError(f"the template {text!r} has no field. Name a parameter in braces, or remove template=True")
+        for field in fields:
+            root = re.split(r"[.\[]", field)[0]
+            if root not in parameters and not (self._rest and root.isidentifier()):
+                raise ValueError(
+                    f"the field {{{field}}} of the template {text!r} is no parameter of the function."
+                    f" It has: {', '.join(parameters) or 'none'}"
+                )
+
+    def fill(self, arguments: tuple[object, ...], keywords: Mapping[str, object]) -> str:
+        bound = self._signature.bind(*arguments, **keywords)
+        bound.apply_defaults()
+        try:
+            name = self._text.format_map({**bound.arguments.get(self._rest or "", {}), **bound.arguments})
+        except (LookupError, AttributeError) as failure:
+            raise ValueError(f"the arguments of the call do not fill the template {self._text!r}: {failure!r}") from None
+        if _mistakes.ADDRESS.search(name):
+            raise ValueError(
+                f"the name {name!r} has the address of an object, so each process would take another lock."
+                " Name an attribute in the template, such as {account.id}"
+            )
+        return _arguments.text("name", name, _arguments.MAX_NAME_LENGTH)

@@ -1,0 +1,92 @@
+"""Finds the planned times in the schedules of APScheduler and Celery, which do not tell a job its time."""
+
+from __future__ import annotations
+
+import copy
+import datetime
+import math
+from collections.abc import Callable
+from typing import Any
+
+from . import _mistakes
+from ._occurrences import DAY
+
+_UTC = datetime.timezone.utc
+
+_Successor = Callable[[datetime.datetime], "datetime.datetime | None"]
+
+
+def planned_times(schedule: object) -> tuple[datetime.datetime, datetime.datetime]:
+    """Returns the latest planned time of a schedule and its next one, in UTC: `client.once_at(name, *times)`.
+
+    schedule: a trigger of APScheduler 3, or a `crontab` of Celery. Its jitter is left out, so all hosts get the same
+    times. After the last run of a trigger, the next time is a day later.
+
+    Raises ValueError for a schedule whose times differ between processes, or that has not begun.
+    """
+    successor, jitter = _read(schedule)
+
+    def after(second: int) -> float:
+        following = successor(datetime.datetime.fromtimestamp(second, _UTC))
+        return math.inf if following is None else following.timestamp()
+
+    # Schedules only look forward. So this searches the last second whose next time has already come.
+    now = math.floor(datetime.datetime.now(_UTC).timestamp())
+    low, high = now - 1, now
+    while after(low) > now:
+        if low == 0:
+            raise ValueError(f"the schedule {schedule} has no planned time before now. Call this when its job starts")
+        low, high = max(0, 2 * low - now), low
+    while high - low > 1:
+        middle = (low + high) // 2
+        low, high = (middle, high) if after(middle) <= now else (low, middle)
+    planned = round(after(low))
+    following = after(planned)
+    if jitter >= following - planned:
+        _mistakes.warn(f"the jitter of {schedule} reaches its next planned time, so a start can count for that. Reduce it")
+    return (
+        datetime.datetime.fromtimestamp(planned, _UTC),
+        datetime.datetime.fromtimestamp(planned + DAY if following == math.inf else round(following), _UTC),
+    )
+
+
+def _read(schedule: Any) -> tuple[_Successor, float]:
+    """Returns a function for the first time after another one, and the jitter."""
+    if hasattr(schedule, "get_next_fire_time"):
+        trigger, jitter = _without_jitter(schedule)
+
+        def of_trigger(time: datetime.datetime) -> datetime.datetime | None:
+            found: datetime.datetime | None = trigger.get_next_fire_time(None, time + datetime.timedelta(seconds=1))
+            return None if found is None or found <= time else found
+
+        return of_trigger, jitter
+    if hasattr(schedule, "remaining_delta"):
+        # copy.copy would drop the application, and with it the time zone.
+        crontab, zone = object.__new__(type(schedule)), schedule.now().tzinfo
+        vars(crontab).update(vars(schedule))
+
+        def of_crontab(time: datetime.datetime) -> datetime.datetime:
+            crontab.nowfun = lambda: time.astimezone(zone)
+            return time + datetime.timedelta(seconds=crontab.remaining_estimate(crontab.now()).total_seconds())
+
+        return of_crontab, 0
+    if hasattr(schedule, "run_every") or isinstance(schedule, (int, float, datetime.timedelta)):
+        raise ValueError("an interval counts from the start of each scheduler, so it has no common times. Use a crontab")
+    raise TypeError(f"schedule must be a trigger of APScheduler 3 or a crontab of Celery, not {type(schedule).__name__}")
+
+
+def _without_jitter(original: Any) -> tuple[Any, float]:
+    trigger, jitter = copy.copy(original), getattr(original, "jitter", None) or 0
+    if hasattr(trigger, "interval") and (jitter or trigger.start_date.microsecond):
+        raise ValueError(
+            f"the times of {original} differ between processes. Use a CronTrigger, or a fixed start_date and no jitter"
+        )
+    if hasattr(trigger, "run_date"):
+        raise ValueError(f"{original} has only one time. Use client.once(name, key) for it")
+    if jitter:
+        trigger.jitter = None
+    if hasattr(trigger, "triggers"):
+        parts = [_without_jitter(each) for each in trigger.triggers]
+        trigger.triggers = [part for part, _ in parts]
+        jitter += max((its for _, its in parts), default=0)
+    return trigger, jitter

@@ -1,0 +1,73 @@
+"""What a lock must know about task queues: their decorators and their retries. It imports none of them."""
+
+from __future__ import annotations
+
+import inspect
+import itertools
+import math
+import opcode
+import sys
+from types import FrameType
+
+from . import _mistakes
+
+_RETRY_SIGNALS = ("Retry", "RetryTask")
+_OPERATIONS = {code for name, code in opcode.opmap.items() if name not in ("CACHE", "PRECALL", "EXTENDED_ARG")}
+_CALLS = {code for name, code in opcode.opmap.items() if name.startswith("CALL")}
+# The time in which the attempt before a retry returns and releases its locks.
+_HANDOVER_SECONDS = 5.0
+
+
+def check_order(function: object) -> None:
+    """Objects to a lock above a decorator that has handed the function to a queue, a scheduler or a router."""
+    if hasattr(function, "apply_async"):
+        raise TypeError("Celery would run this task without the lock. Write the lock below @app.task")
+    inner = inspect.unwrap(function, stop=_is_task) if callable(function) else function
+    if _is_task(inner):
+        _mistakes.warn(
+            f"the lock is above a {type(inner).__name__} of {type(inner).__module__}. A worker would call its function"
+            " without the lock. Write the lock directly above the 'def'"
+        )
+    elif _is_registered(function, _mistakes.calling_frame()):
+        _mistakes.warn(
+            f"the decorator below the lock has probably registered {getattr(function, '__name__', '')!r}, and its"
+            " framework would call it without the lock. Write the lock directly above the 'def'"
+        )
+
+
+def is_retry(outcome: object) -> bool:
+    """Returns whether a task has raised or returned a queue's signal to repeat it. That of RQ is no exception."""
+    kind = type(outcome)
+    is_signal = issubclass(kind, BaseException) or kind.__module__ == "rq.job"
+    return is_signal and any(each.__name__ in _RETRY_SIGNALS for each in kind.__mro__)
+
+
+def wait_of_retry(function: object) -> float:
+    """Returns how long a call must wait for its lock, so that no retry is skipped.
+
+    Celery sends a retry before its task has returned, and delivers the task of a crashed worker anew. Either finds the
+    lock of its own predecessor. The other queues repeat a task only after its end.
+    """
+    state = sys.modules.get("celery._state")
+    task = None if state is None else state.get_current_task()
+    if task is None or not (task.request.retries or (task.request.delivery_info or {}).get("redelivered")):
+        return 0
+    is_the_task = callable(function) and inspect.unwrap(task.run) is inspect.unwrap(function)
+    return math.inf if is_the_task else _HANDOVER_SECONDS
+
+
+def _is_task(candidate: object) -> bool:
+    """Returns whether an object keeps a function, and has other ways to run it than a call."""
+    if inspect.isroutine(candidate) or type(candidate).__module__ == "functools":
+        return False
+    keeps_function = any(map(inspect.isfunction, getattr(candidate, "__dict__", {}).values()))
+    methods = inspect.getmembers(type(candidate), inspect.isfunction)
+    return keeps_function and any(not name.startswith(("_", "cache_")) for name, _ in methods)
+
+
+def _is_registered(function: object, frame: FrameType) -> bool:
+    """Returns whether a decorator below has neither wrapped nor marked the function. Then it has only noted it."""
+    if not inspect.isfunction(function) or vars(function) or function.__code__ not in frame.f_code.co_consts:
+        return False
+    earlier = filter(_OPERATIONS.__contains__, frame.f_code.co_code[frame.f_lasti :: -2])
+    return _CALLS.issuperset(itertools.islice(earlier, 2))

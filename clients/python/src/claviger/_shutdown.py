@@ -1,0 +1,142 @@
+"""Closes a client after its running work.
+
+Work is a block, a decorated call, a job, or a lease of `acquire()` that somebody can still release. Nothing tells which
+other threads and tasks belong to it. So while work from before the shutdown runs, every caller may take locks and use
+records. A job begins only within running work.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import functools
+import signal
+import sys
+from collections.abc import Iterable
+from types import FrameType
+from typing import TYPE_CHECKING
+
+from . import _native
+from ._background import Timer
+from ._clock import steady
+from ._pending import Pending, caller
+
+if TYPE_CHECKING:
+    from ._claim import Claim
+    from ._process import Member, Share
+
+CLOSE_TIMEOUT = 5.0
+CAUSE = "its client was closed"
+
+enclosing_job: contextvars.ContextVar[int] = contextvars.ContextVar("claviger.enclosing_job", default=0)
+"""The owner of the job within which the code runs. The tasks that a job starts inherit it."""
+
+_REVIEW_INTERVAL = 0.05
+
+
+class Shutdown:
+    """The end of one share. `join` and `admits` are for any thread, and take no mutex."""
+
+    def __init__(self, share: Share, timeout: float) -> None:
+        self.done: Pending[None] = Pending(share.workers)
+        """Is set when the client is closed, or when work has outlasted the timeout."""
+        self._share = share
+        self._timeout, self._deadline = timeout, steady() + timeout
+        self._given_up: set[Claim] = set()
+        self._earlier_work = self._running()
+        self._aborted: list[Member] | None = None
+        self._mutex = _native.mutex()
+        self._timer: Timer | None = None
+        self._is_over = False
+
+    def join(self, *, blocks_thread: bool) -> bool:
+        """Adds a caller of `close`. Returns False if it must not wait, because that would hold up running work."""
+        me, thread = id(caller()), _native.thread_id()
+        stops_others = blocks_thread and _native.green_library() is None
+        behind = [each for each in self._running() if each.owner == me or (stops_others and each.thread == thread)]
+        if behind and not _is_in_signal_handler():
+            # The caller is done with its own leases. Only those of other tasks in its event loop are still in use.
+            has_loop = asyncio._get_running_loop() is not None
+            self._given_up.update(each for each in behind if not each.in_block and (each.owner == me or not has_loop))
+        self._share.workers.submit(self._review)
+        return self._given_up.issuperset(behind)
+
+    def admits(self, claim: Claim | None = None) -> bool:
+        """Returns whether a request may still be granted, or whether the caller may still make a call."""
+        if claim is None:
+            return self._is_open() or not self._owners().isdisjoint((id(caller()), enclosing_job.get()))
+        return _is_admitted(claim, self._is_open(), self._owners())
+
+    def _is_open(self) -> bool:
+        return any(map(self._is_running, self._earlier_work))
+
+    def _owners(self) -> set[int]:
+        return {each.owner for each in self._running()}
+
+    def _running(self) -> list[Claim]:
+        return list(filter(self._is_running, _claims(self._share.members.copy())))
+
+    def _is_running(self, claim: Claim) -> bool:
+        is_held = claim.decided.has_succeeded and not claim.is_ending and claim.validity.held() > 0
+        return is_held and claim not in self._given_up and claim.is_reachable()
+
+    def _review(self) -> None:
+        with self._mutex:
+            if self._timer is not None:
+                self._timer.cancel()
+            if self._is_over:
+                return
+            members, is_open, owners = self._share.members.copy(), self._is_open(), self._owners()
+            for member in members:
+                if member.whole is None:
+                    member.abort(CAUSE)
+            waiting = [each for each in _claims(members) if not each.decided.is_done]
+            for claim in waiting:
+                if not _is_admitted(claim, is_open, owners):
+                    claim.refuse()
+            running = self._running()
+            if not running and all(each.decided.is_done and not self._is_running(each) for each in waiting):
+                self._is_over = True
+                self._share.close(CAUSE).then(self.done.set)
+                return
+            if self._aborted is None and steady() >= self._deadline:
+                self._aborted = self._expire(members, running)
+            elif self._aborted is not None and all(each.ended.is_done for each in self._aborted):
+                self.done.set()
+            self._timer = self._share.workers.after(_REVIEW_INTERVAL, self._review)
+
+    def _expire(self, members: Iterable[Member], running: list[Claim]) -> list[Member]:
+        """Asks the blocks to stop. A lease outside of all blocks may never be released, so it ends now."""
+        blocks = [each for each in running if each.in_block]
+        for claim in blocks:
+            self._share.workers.warn(
+                "the work under the lock %r still runs %g s after close(), and is asked to stop. The lock stays taken"
+                " until it has ended. To give it more time, pass timeout= to close()",
+                claim.name,
+                self._timeout,
+            )
+            claim.validity.dismiss(f"{CAUSE}, and the work has outlasted the timeout of close()")
+        owners = {each.owner for each in blocks}
+        leases = self._given_up.union(each for each in running if each.owner not in owners)
+        aborted = [member for member in members if member.whole in leases]
+        for member in aborted:
+            self._share.workers.submit(functools.partial(member.abort, CAUSE))
+        return aborted
+
+
+def _claims(members: Iterable[Member]) -> set[Claim]:
+    return {claim for member in members if (claim := member.whole) is not None}
+
+
+def _is_admitted(claim: Claim, is_open: bool, owners: set[int]) -> bool:
+    return claim.owner in owners or claim.enclosing_job in owners or (is_open and claim.epilogue is None)
+
+
+def _is_in_signal_handler() -> bool:
+    """A handler runs in the middle of the main thread's work."""
+    handlers = [signal.getsignal(number) for number in signal.valid_signals()]
+    codes = {getattr(getattr(each, "func", each), "__code__", None) for each in handlers}
+    frame: FrameType | None = sys._getframe()
+    while frame is not None and frame.f_code not in codes:
+        frame = frame.f_back
+    return frame is not None

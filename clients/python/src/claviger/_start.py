@@ -1,0 +1,77 @@
+"""One call of a job, from its start until it has the lock: it makes the job known, and outlasts an outage."""
+
+from __future__ import annotations
+
+import math
+import socket
+import time
+import urllib.parse
+
+from . import _runs
+from ._clock import steady
+from ._errors import ClavigerError, UnavailableError
+from ._log import log
+from ._occurrences import Occurrence
+from ._process import Share
+from ._store import Record, Store
+
+MAX_OUTAGE = 3600.0
+"""The longest outage that a scheduled start waits for."""
+
+_FORMAT = "1"
+
+
+class Start:
+    """Its turns share the key and the time limits. `occurrence` is None for a key that the caller has chosen."""
+
+    def __init__(self, share: Share, name: str, current: str | Occurrence, *, watched: bool, is_patient: bool) -> None:
+        self.key = current if isinstance(current, str) else current.key
+        self.occurrence = None if isinstance(current, str) else current
+        self.watched = watched
+        self.is_unknown = watched and self.occurrence is not None
+        """Whether the record of the start is still to be written."""
+        self.replaced: dict[int, Record | None] = {}
+        """By its token, the record that an earlier turn has perhaps replaced by an attempt that never began."""
+        self._share, self._name, self._is_patient = share, name, is_patient
+        self._time = time.time() + share.skipped()
+        self._began = self._clock()
+        self._failed_at = self._outage_ends = -math.inf
+
+    @property
+    def wait_limit(self) -> float:
+        """The time for which a turn may still wait for the lock (O8)."""
+        limit = math.inf if self.occurrence is None else self.occurrence.wait_limit(self._time)
+        return max(0.001, round(self._began + limit - self._clock(), 3))
+
+    def record(self, store: Store) -> None:
+        """Writes the record of the start if the job has no summary. A failure never keeps it from running (O12)."""
+        own = self.occurrence
+        assert own is not None
+        try:
+            if store.get(_runs.summary_key(self._name)) is None:
+                fields = {"format": _FORMAT, "key": own.key, **_runs.fields_of(own), "host": socket.gethostname()}
+                value = urllib.parse.urlencode({**fields, "started_ms": int(1000 * self._time)}).encode()
+                store.put(_runs.start_key(self._name), value, _runs.retention_for_check(own, self._time), 0, None)
+        except UnavailableError:
+            return
+        except ClavigerError:
+            pass  # Another host was faster, or the identity may write only under the lock. The run makes the job known.
+        self.is_unknown = False
+
+    def outlasts(self, failure: ClavigerError) -> bool:
+        """Returns whether another turn follows one whose task has not begun."""
+        if self.occurrence is None or not self._is_patient or getattr(failure, "_is_lasting", False):
+            return False
+        now, own = self._clock(), self.occurrence
+        is_new = self._share.transport.answered_at >= self._failed_at
+        if is_new:
+            self._outage_ends = now + MAX_OUTAGE
+        self._failed_at = steady()
+        until_next = own.wait_limit(self._time) if own.is_scheduled else own.next - self._time
+        left = min(self._outage_ends, self._began + until_next) - now
+        if left > 0 and is_new:
+            log.warning("%s. The job %r with the key %r goes on trying for %.0f s", failure, self._name, self.key, left)
+        return left > 0
+
+    def _clock(self) -> float:
+        return steady() + self._share.skipped()

@@ -1,0 +1,138 @@
+"""Names from arguments, the order of decorators, and retries. test_frameworks.py has the real queues."""
+
+import asyncio
+import functools
+import types
+import warnings
+
+import claviger
+import pytest
+from claviger.testing import MemoryServer
+from servers import until
+
+
+class Retry(Exception):
+    pass
+
+
+def test_a_template_gives_each_account_its_own_lock(client, server, name):
+    lock = client.lock(name + "/{account.id}/{kind}", template=True)
+
+    @lock.skip_if_taken
+    def refresh(account, kind="cash"):
+        return server.is_free(f"{name}/{account.id}/{kind}")
+
+    @lock
+    async def coroutine(account, **more):
+        return server.is_free(f"{name}/{account.id}/{more['kind']}")
+
+    one, two = types.SimpleNamespace(id=1), types.SimpleNamespace(id="{2}")
+    with client.lock(name + "/1/cash"):
+        assert [refresh(one), refresh(account=two), refresh(one, "gold")] == [None, False, False]
+        assert asyncio.run(coroutine(one, kind="gold")) is False
+    with pytest.raises(ValueError, match="do not fill"):
+        refresh(1)
+    for use in lock.acquire, lock.locked:
+        with pytest.raises(TypeError, match="only a decorator"):
+            use()
+
+
+@pytest.mark.parametrize(("name", "message"), [("{other}", "It has: a"), ("{}", "no parameter"), ("a", "no field"), ("{a", "invalid")])
+def test_a_wrong_template_is_refused_with_its_function(name, message):
+    with pytest.raises(ValueError, match=message):
+        MemoryServer().connect().lock(name, template=True)(lambda a: None)
+
+
+def test_a_template_refuses_an_argument_that_differs_in_each_process():
+    with pytest.raises(ValueError, match="address of an object"):
+        MemoryServer().connect().lock("{a}", template=True)(lambda a: None)(object())
+
+
+def test_a_field_that_nothing_fills_gets_a_warning():
+    client = MemoryServer().connect()
+    for describe in client.lock, lambda name: client.pool(name, ["a"]), lambda name: client.once(name, "v1"):
+        for name in "account/{account_id}", "{order.id:05d}", "a/{}", "${tenant}":
+            with pytest.warns(UserWarning, match="all callers share one lock") as seen:
+                describe(name)
+            assert seen[0].filename == __file__
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert client.lock("{user}", template=False).acquire().name == "{user}"
+        client.lock('{"id": 7}')
+
+
+def test_a_lock_above_a_decorator_that_keeps_the_function_gets_a_warning():
+    class Task:
+        def __init__(self, function):
+            self.function = function
+
+        def __call__(self):
+            return self.function()
+
+        def send(self):
+            pass
+
+    def register(function):
+        return function
+
+    def mark(function):
+        function.is_exempt = True
+        return function
+
+    def wrap(function):
+        return functools.wraps(function)(lambda: function())
+
+    lock = MemoryServer().connect().lock("a")
+    for decorator in lock, lock.skip_if_taken:
+        for below in Task, register, lambda function: wrap(Task(function)):
+            with pytest.warns(UserWarning, match="without the lock") as seen:
+
+                @decorator
+                @below
+                def unlocked():
+                    pass
+
+            assert seen[0].filename == __file__
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            for below in mark, wrap, functools.cache, functools.partial, lock:
+
+                @decorator
+                @below
+                def locked():
+                    pass
+
+            @register
+            @decorator
+            def alone():
+                pass
+
+            decorator(register), decorator(lambda: None)
+
+
+def test_S15_a_minimum_time_does_not_skip_a_retry(client, name):
+    @client.lock(name, at_least=600).skip_if_taken
+    def task(failure):
+        raise failure
+
+    for failure in Retry, Retry, KeyError:
+        with pytest.raises(failure):
+            task(failure())
+    assert task(Retry()) is None
+
+
+def test_a_job_that_returns_a_retry_has_not_succeeded(client, name):
+    job = client.once(name, "v1")
+    with pytest.raises(Retry):
+        job.run(lambda _: Retry())
+    assert job.run(lambda attempt: str(attempt.number)).text == "2"
+
+
+def test_a_block_that_waits_for_itself_gets_a_warning(client, name, threads, caplog):
+    lock, reader = client.lock(name, timeout=0.01), client.lock(name + "/shared", mode="read")
+    with reader, reader, lock:
+        assert isinstance(threads.submit(lock.acquire).exception(), claviger.LockBusyError)
+        assert "waits for itself" not in caplog.text
+        with pytest.raises(claviger.LockBusyError), lock:
+            pass
+    until(lambda: "waits for itself" in caplog.text)
