@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import os
+import subprocess
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -16,7 +18,7 @@ from machine import Clock, start_probe
 from observer import Observer
 from record import NEVER, Record, Span, Work
 from stores import STORES
-from tools import Proxies, Tools, TrialError
+from tools import Proxies, Tools, TrialError, free_port
 
 INSTANCES = 3
 DRAIN_SECONDS = 1
@@ -40,6 +42,7 @@ class Trial:
         self.store = STORES[store](host, tools, folder, self._database, self.proxies)
         cleanup.callback(self.store.close)
         self.store.start()
+        self._service = self._start_service()
         probe = start_probe(folder / "probe")
         cleanup.callback(probe.wait)
         cleanup.callback(probe.kill)
@@ -49,6 +52,19 @@ class Trial:
         self._observer.follow(folder / "ledger", self.record.note)
         self.load = Load(host, self.instances, self.record.answers)
         cleanup.callback(self.load.close)
+
+    def _start_service(self) -> dict[str, str]:
+        """Starts the program that the instances share, such as a broker, and returns their variables for it."""
+        program = self.host.start_program.with_name("service")
+        if not program.exists():
+            return {}
+        variables = {"SERVICE_PORT": str(free_port())}
+        with (self._folder / "service.log").open("wb") as log:
+            environment = {**os.environ, **variables, "BUILD": str(self._build), "FOLDER": str(self._folder)}
+            service = subprocess.Popen([program], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self._cleanup.callback(service.wait)
+        self._cleanup.callback(service.kill)
+        return variables
 
     def _follow_store(self) -> None:
         for source, log in self.store.logs().items():
@@ -83,7 +99,7 @@ class Trial:
     def launch(self, wrong_password: bool = False) -> Instance:
         name = f"{self.host.name}-{len(self.record.lives) + 1}"
         paths = {"BUILD": self._build, "DIST": self.store.tools.distribution, "FOLDER": self._folder, "LEDGER": self._folder / "ledger"}
-        variables = {**self.store.variables(wrong_password), **{name: str(path) for name, path in paths.items()}}
+        variables = {**self.store.variables(wrong_password), **self._service, **{name: str(path) for name, path in paths.items()}}
         instance = Instance(self.host, name, variables, self._folder / f"{name}.log")
         self._cleanup.callback(instance.kill)
         instance.life.wrong_password = wrong_password

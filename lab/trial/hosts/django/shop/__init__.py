@@ -1,0 +1,1 @@
+"""A shop with Django and Celery, as docs/python.md describes them."""
