@@ -87,7 +87,7 @@ def _times(gap):
     return now, now + datetime.timedelta(seconds=gap)
 
 
-def test_O8_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, caplog):
+def test_O21_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, caplog):
     async def work(attempt):
         return attempt.key
 
@@ -98,7 +98,7 @@ def test_O8_a_scheduled_start_outlasts_an_outage(away, proxy, name, threads, cap
     assert [each.result(LIMIT).text for each in runs] == [job.key for job in jobs]
 
 
-def test_O8_a_start_gives_up_at_its_next_time_after_an_hour_or_at_a_limit(away, proxy, name, threads, monkeypatch):
+def test_O21_a_start_gives_up_at_its_next_time_after_an_hour_or_at_a_limit(away, proxy, name, threads, monkeypatch):
     def fails(job):
         assert isinstance(threads.submit(job.run, pytest.fail).exception(LIMIT), claviger.UnavailableError)
 

@@ -184,7 +184,7 @@ def test_apscheduler_runs_each_planned_time_once_despite_jitter(run, client, for
         each.terminate()
     assert [each.wait(LIMIT) for each in schedulers] == [0, 0]
     assert (tmp_path / "notes").read_text() == "report\nreported\n" * len(runs(client))
-    assert all(int((key[17:-1] or "0")) % 3 == 0 for key in runs(client))
+    assert all(int(key[17:-1] or "0") % 3 == 0 for key in runs(client))
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])

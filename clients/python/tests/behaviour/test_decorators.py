@@ -57,7 +57,7 @@ def test_a_field_that_nothing_fills_gets_a_warning():
             assert seen[0].filename == __file__
     with warnings.catch_warnings():
         warnings.simplefilter("error")
-        assert client.lock("{user}", template=False).acquire().name == "{user}"
+        assert client.lock("{user}", template=False)(lambda: True)()
         client.lock('{"id": 7}')
 
 

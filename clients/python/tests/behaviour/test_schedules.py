@@ -154,7 +154,7 @@ def stored(client, name, key):
     return {field: values[0] for field, values in parse_qs(client.records.get(f".claviger/once/{name}/{key}").text).items()}
 
 
-def test_O11_a_tolerance_counts_from_the_expected_run(client, name):
+def test_O24_a_tolerance_counts_from_the_expected_run(client, name):
     key = client.once_at(name, EVENING, EVENING + DAY, tolerance=timedelta(hours=1)).run(nothing).key
     assert int(stored(client, name, key)["due_ms"]) == 1000 * ((EVENING + DAY).timestamp() + 3600)
     key = client.once_per(name + "h", "hour", tolerance=60).run(nothing).key
@@ -177,7 +177,7 @@ def test_O19_a_start_that_never_gets_its_lock_makes_the_job_known(client, server
         assert [job["state"] for job in jobs if job["name"] == name] == ["overdue"]
 
 
-def test_O12_the_fields_that_other_clients_write_are_limited(client, name, caplog):
+def test_O18_the_fields_that_other_clients_write_are_limited(client, name, caplog):
     times = "started_ms=1&scheduled_ms=1&next_ms=2&due_ms=3"
     for day, length in enumerate((5000, 380_000)):
         copy = f"state=succeeded&host={length * 'h'}&schedule=a&zone=&{times}"

@@ -141,7 +141,7 @@ def test_the_events_have_the_fields_of_the_other_languages(client, name):
     assert 3000 < next(records).record.time_left <= 3600 and next(records).record.time_left is None
 
 
-def test_a_watch_is_current_while_its_loop_asks(client, name, monkeypatch):
+def test_W8_a_watch_is_current_while_its_loop_asks(client, name, monkeypatch):
     watch = client.records.watch(name)
     assert not watch.is_current
     next(watch)
@@ -167,7 +167,7 @@ def test_a_prefix_that_outgrows_a_snapshot_gets_one_warning(client, name, monkey
 
 
 @pytest.mark.real
-def test_a_closed_watch_ends_its_call_at_once(client, name, threads, monkeypatch):
+def test_W7_a_closed_watch_ends_its_call_at_once(client, name, threads, monkeypatch):
     monkeypatch.setattr(_watch, "_WAIT", 25)
     watch = client.watch_prefix(name)
     next(watch)
@@ -180,7 +180,7 @@ def test_a_closed_watch_ends_its_call_at_once(client, name, threads, monkeypatch
 
 
 @pytest.mark.real
-def test_a_first_snapshot_waits_for_its_turn(server, name, monkeypatch):
+def test_W7_a_first_snapshot_waits_for_its_turn(server, name, monkeypatch):
     def overloaded(self, server, call, timeout, repeated, exchange=Connections.exchange):
         answer = exchange(self, server, call, timeout, repeated)
         return Answer(server, 503, b'{"code": "overloaded"}', "", answer.sent, False) if next(refusals, 0) else answer
@@ -192,7 +192,7 @@ def test_a_first_snapshot_waits_for_its_turn(server, name, monkeypatch):
 
 
 @pytest.mark.real
-def test_a_first_snapshot_that_breaks_off_is_repeated(client, proxy, name):
+def test_W7_a_first_snapshot_that_breaks_off_is_repeated(client, proxy, name):
     client.records.put(name, 100_000 * "a")
     proxy("cutAfter", "TO_CLIENT", 50_000)
     with claviger.connect(proxy.url, connect_timeout=0.001) as cut_off:

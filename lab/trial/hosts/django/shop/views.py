@@ -50,7 +50,7 @@ def refund(request: HttpRequest, number: int) -> HttpResponse:
     def pay(attempt: claviger.Attempt) -> str:
         with recorded(attempt.lease, attempt.key) as write, transaction.atomic():
             write()
-        return request.GET["cents"] + " cents"
+        return f"{request.GET['cents']} cents"
 
     if not request.GET.get("cents", "").isdigit():
         return HttpResponse(status=400)
