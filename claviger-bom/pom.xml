@@ -207,6 +207,7 @@
                 <include>io/claviger/tls/BadSecurityFileException.java</include>
               </sourceFileIncludes>
               <sourceFileExcludes>
+                <exclude>io/claviger/once/JobGauges.java</exclude>
                 <exclude>io/claviger/once/JobHistory.java</exclude>
                 <exclude>io/claviger/once/JobMetric.java</exclude>
                 <exclude>io/claviger/once/JobSurvey.java</exclude>

@@ -187,3 +187,49 @@ tests:
             exp_annotations:
               summary: The certificate server of lock-1 expires within 14 days
               description: Then no new connection succeeds. Renew it, for example with `claviger certs renew`.
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_lock_waiters{instance="standing-by"}', values: "2x70"}
+      - {series: 'claviger_lock_standbys{instance="standing-by"}', values: "0 2x69"}
+      - {series: 'claviger_lock_waiters{instance="blocked-too"}', values: "3x70"}
+      - {series: 'claviger_lock_standbys{instance="blocked-too"}', values: "2x20 NaN 2x48"}
+    alert_rule_test:
+      - {alertname: ClavigerLongQueue, eval_time: 29m}
+      - alertname: ClavigerLongQueue
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: blocked-too}
+            exp_annotations:
+              summary: Clients of blocked-too have waited for locks for 30 minutes
+              description: The console shows which locks block them. `claviger why NAME` explains one lock.
+  - interval: 1m
+    input_series:
+      # A job for each quarter of an hour, whose second run fails too.
+      - {series: 'claviger_job_failed{name="sync"}', values: "1x14 0 1x14 0x40"}
+      - {series: 'claviger_job_failed_once{name="sync"}', values: "1x14 0x56"}
+      # A job that has kept failing, and is muted after 65 minutes.
+      - {series: 'claviger_job_failed{name="poll"}', values: "0x50 1 0 0 1 0 0 1 0 0 1 0x20"}
+      - {series: 'claviger_job_overdue{name="poll"}', values: "0x80"}
+      - {series: 'claviger_job_failed_once{name="poll"}', values: "0x80"}
+      - {series: 'claviger_job_muted{name="poll"}', values: "0x64 1x15"}
+      - {series: 'claviger_job_last_success_timestamp_seconds{name="poll"}', values: "0x80"}
+      - {series: 'claviger_jobs_omitted_troubled{job="claviger", instance="lock-1"}', values: "0x30 7x9 0x30"}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
+        exp_samples: [{labels: 'ALERTS{alertname="ClavigerJobFailedOnce", alertstate="firing", name="sync", severity="warning"}', value: 1}]
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 22m
+        exp_samples: [{labels: 'ALERTS{alertname="ClavigerJobFailed", alertstate="firing", name="sync", severity="critical"}', value: 1}]
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 64m
+        exp_samples: [{labels: 'ALERTS{alertname="ClavigerJobKeepsFailing", alertstate="firing", name="poll", severity="critical"}', value: 1}]
+      - {expr: ALERTS, eval_time: 66m}
+    alert_rule_test:
+      - alertname: ClavigerJobsOmitted
+        eval_time: 37m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: claviger}
+            exp_annotations:
+              summary: 7 overdue or failed jobs have no alert of their own
+              description: The metrics have room for 1,000 jobs. `claviger once check` lists all. Retire those that no longer run.

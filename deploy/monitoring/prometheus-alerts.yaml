@@ -104,22 +104,39 @@ groups:
           description: Its scheduler has not started it, or it hangs. `claviger once check` says since when.
 
       - alert: ClavigerJobFailed
-        expr: max by (job, name) (claviger_job_failed) > 0
+        expr: max by (job, name) (claviger_job_failed) > 0 unless max by (job, name) (claviger_job_failed_once) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "The job {{ $labels.name }} has failed"
           description: No host has taken over. `claviger once check` names the host and the exit status.
 
+      - alert: ClavigerJobFailedOnce
+        expr: max by (job, name) (claviger_job_failed_once) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "One run of the frequent job {{ $labels.name }} has failed"
+          description: Its next run follows within an hour. `claviger once check` names the host and the exit status.
+
       - alert: ClavigerJobKeepsFailing
-        # Each new attempt of a frequent job resets the two alerts above.
+        # Each new attempt of a frequent job resets the alerts above.
         expr: >-
           max by (job, name) (changes(claviger_job_failed[1h]) + changes(claviger_job_overdue[1h])) > 4
           and time() - max by (job, name) (claviger_job_last_success_timestamp_seconds) > 3600
+          unless max by (job, name) (claviger_job_muted + claviger_job_failed_once) > 0
         labels: {severity: critical}
         annotations:
           summary: "The job {{ $labels.name }} starts, but has not succeeded for an hour"
           description: Each run fails or hangs until the next one. `claviger once ls` lists them.
+
+      - alert: ClavigerJobsOmitted
+        expr: max by (job) (claviger_jobs_omitted_troubled) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} overdue or failed jobs have no alert of their own"
+          description: The metrics have room for 1,000 jobs. `claviger once check` lists all. Retire those that no longer run.
 
       - alert: ClavigerJobsUnknown
         # Only NaN differs from itself.
@@ -131,7 +148,9 @@ groups:
           description: An overdue job would raise no alert. Look at its log and its load.
 
       - alert: ClavigerLongQueue
-        expr: min_over_time(claviger_lock_waiters[30m]) > 0
+        # Stand-bys are not blocked. Their number can be unknown, and servers before 0.3.0 lack it.
+        expr: (claviger_lock_waiters - (claviger_lock_standbys >= 0) or claviger_lock_waiters) > 0
+        for: 30m
         labels: {severity: warning}
         annotations:
           summary: "Clients of {{ $labels.instance }} have waited for locks for 30 minutes"

@@ -13,16 +13,13 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.Watch;
 import io.claviger.engine.Limits;
+import io.claviger.internal.Candidates;
 import io.claviger.spi.GrantFuture;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * Elects a leader for a name, and represents one of the candidates. The candidate that holds the lock on the name is
@@ -53,9 +50,6 @@ import java.util.regex.Pattern;
 public final class LeaderElection {
     /** The maximum length of a candidate's name: 1,000 characters. */
     public static final int MAX_CANDIDATE_LENGTH = 1_000;
-
-    /** Matches the actors that {@link #office} creates from a candidate's name. */
-    private static final Pattern CANDIDATE = Pattern.compile("(.*) #[0-9a-f]{16}", Pattern.DOTALL);
 
     private final LockClient client;
     private final String name;
@@ -196,9 +190,7 @@ public final class LeaderElection {
     }
 
     private DistributedLock office() {
-        // A random 64-bit number makes each campaign a different actor.
-        String actor = String.format(
-                Locale.ROOT, "%s #%016x", candidate, ThreadLocalRandom.current().nextLong());
+        String actor = Candidates.newActor(candidate);
         return client.lock(
                 name, new LockOptions(options.lease(), Renewal.AUTOMATIC, Optional.of(actor), Optional.empty()));
     }
@@ -209,7 +201,6 @@ public final class LeaderElection {
 
     private static String named(Holder holder) {
         String actor = holder.actor().orElse(holder.label());
-        Matcher numbered = CANDIDATE.matcher(actor);
-        return numbered.matches() ? numbered.group(1) : actor;
+        return Candidates.nameIn(actor).orElse(actor);
     }
 }

@@ -1,9 +1,9 @@
 package io.claviger.micrometer;
 
 import io.claviger.LockClient;
+import io.claviger.once.JobGauges;
 import io.claviger.once.JobMetric;
 import io.claviger.once.JobRuns;
-import io.claviger.once.JobStatus;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -11,8 +11,8 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -43,8 +43,8 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
         thread.setDaemon(true);
         return thread;
     });
-    private volatile Map<String, JobStatus> jobs = Map.of();
-    private volatile double omitted = Double.NaN;
+    private volatile Map<String, JobGauges.Row> jobs = Map.of();
+    private volatile Optional<JobGauges.Selection> selection = Optional.empty();
 
     /** Creates the metrics of a client's jobs, with the default interval. */
     public JobMetrics(LockClient client) {
@@ -76,9 +76,11 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
                             .register(registry),
                     metric);
         }
-        Gauge.builder(JobMetric.OMITTED, () -> omitted)
-                .description(JobMetric.OMITTED_DESCRIPTION)
-                .register(registry);
+        for (JobMetric.Total total : JobMetric.Total.values()) {
+            Gauge.builder(total.meter(), () -> selection.map(total::of).orElse(Double.NaN))
+                    .description(total.description())
+                    .register(registry);
+        }
         if (started.compareAndSet(false, true)) {
             reader.scheduleWithFixedDelay(this::read, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
         } else {
@@ -88,16 +90,16 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
 
     private void read() {
         try {
-            List<JobStatus> all = runs.check(Instant.now());
-            jobs = JobMetric.listed(all).stream().collect(Collectors.toMap(JobStatus::name, job -> job));
+            JobGauges.Selection found = JobGauges.of(runs.check(Instant.now()));
+            jobs = found.rows().stream().collect(Collectors.toMap(JobGauges.Row::name, job -> job));
             gauges.forEach((gauge, metric) -> gauge.register(jobs.keySet().stream()
                     .<MultiGauge.Row<?>>map(
                             name -> MultiGauge.Row.of(Tags.of(JobMetric.LABEL, name), () -> value(metric, name)))
                     .toList()));
-            omitted = all.size() - jobs.size();
+            selection = Optional.of(found);
         } catch (RuntimeException failure) {
             jobs = Map.of();
-            omitted = Double.NaN;
+            selection = Optional.empty();
             if (!reader.isShutdown()) {
                 LOG.log(System.Logger.Level.WARNING, "cannot read the state of the jobs: " + failure);
             }
@@ -105,8 +107,8 @@ public final class JobMetrics implements MeterBinder, AutoCloseable {
     }
 
     private double value(JobMetric metric, String name) {
-        JobStatus job = jobs.get(name);
-        return job == null || reader.isShutdown() ? Double.NaN : metric.of(job);
+        JobGauges.Row job = jobs.get(name);
+        return job == null || reader.isShutdown() ? Double.NaN : job.value(metric);
     }
 
     /** Stops the readings. The client stays open. */

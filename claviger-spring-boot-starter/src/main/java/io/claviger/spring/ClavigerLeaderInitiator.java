@@ -4,6 +4,9 @@ import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
+import io.claviger.LockOptions;
+import io.claviger.internal.Candidates;
+import io.claviger.internal.ClientLabel;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockedRun;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +45,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
     /** The pause after a failure, in which another instance can be elected. */
     private static final int PAUSE_SECONDS = 5;
 
+    private final LockClient client;
     private final DistributedLock role;
     private ApplicationEventPublisher events = event -> {};
 
@@ -54,6 +58,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
      * @param role the name of the lock that the leader holds
      */
     public ClavigerLeaderInitiator(LockClient client, String role) {
+        this.client = client;
         this.role = client.lock(role);
     }
 
@@ -113,7 +118,10 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
         }
 
         private void campaignOnce() throws Exception {
-            CompletableFuture<Lease> request = role.acquireAsync();
+            // The actor of a candidate tells the server that the waiting instances stand by.
+            String actor = Candidates.newActor(ClientLabel.TABLE.ofThisProcess(ClientLabel.program()));
+            CompletableFuture<Lease> request = client.lock(role.name(), LockOptions.DEFAULT.withActor(actor))
+                    .acquireAsync();
             try {
                 CompletableFuture.anyOf(request, stopping).join();
             } catch (CompletionException refused) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.LossReason;
+import io.claviger.internal.Candidates;
 import io.claviger.test.TestLocks;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -57,6 +58,15 @@ class ClavigerLeaderInitiatorTest {
 
     private void assertNext(String event) throws InterruptedException {
         assertThat(events.take()).isEqualTo(event);
+    }
+
+    @Test
+    void O26_aServerCanTellThatAnInstanceIsACandidate() {
+        application(new Instance("a")).run(a -> {
+            assertNext("a leads billing");
+            assertThat(locks.client().holders(ROLE).get(0).actor().flatMap(Candidates::nameIn))
+                    .isPresent();
+        });
     }
 
     @Test

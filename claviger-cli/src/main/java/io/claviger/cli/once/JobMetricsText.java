@@ -1,5 +1,6 @@
 package io.claviger.cli.once;
 
+import io.claviger.once.JobGauges;
 import io.claviger.once.JobMetric;
 import io.claviger.once.JobStatus;
 import java.io.PrintWriter;
@@ -11,13 +12,16 @@ final class JobMetricsText {
 
     /** @param missing the names without a run, which count as overdue */
     static void print(PrintWriter out, List<JobStatus> jobs, List<String> missing) {
-        List<JobStatus> listed = JobMetric.listed(jobs);
+        JobGauges.Selection listed = JobGauges.of(jobs);
         for (JobMetric metric : JobMetric.values()) {
             String name = header(out, metric.meter(), metric.description());
-            listed.forEach(job -> sample(out, name + label(job.name()), metric.of(job)));
-            missing.forEach(job -> sample(out, name + label(job), metric == JobMetric.OVERDUE ? 1 : 0));
+            listed.rows().forEach(job -> sample(out, name + label(job.name()), job.value(metric)));
+            missing.forEach(
+                    job -> sample(out, name + label(JobGauges.label(job)), metric == JobMetric.OVERDUE ? 1 : 0));
         }
-        sample(out, header(out, JobMetric.OMITTED, JobMetric.OMITTED_DESCRIPTION), jobs.size() - listed.size());
+        for (JobMetric.Total total : JobMetric.Total.values()) {
+            sample(out, header(out, total.meter(), total.description()), total.of(listed));
+        }
     }
 
     private static String header(PrintWriter out, String meter, String description) {

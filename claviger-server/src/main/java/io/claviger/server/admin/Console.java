@@ -8,7 +8,6 @@ import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIds;
-import io.claviger.once.JobMetric;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.admin.PrometheusPage.State;
@@ -35,6 +34,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -83,6 +83,7 @@ public final class Console {
     private final SharedCopy<Described> contention;
     private final SharedCopy<LockCopy> allLocks;
     private final SharedCopy<AllSessions> allSessions;
+    private final SharedScans scans;
     private final LatestJobs latestJobs = new LatestJobs(Duration.ofSeconds(1));
     private volatile @Nullable PrometheusPage metrics;
 
@@ -93,6 +94,7 @@ public final class Console {
         this.labels = labels;
         this.loop = loop;
         this.server = server;
+        this.scans = new SharedScans(sequencer::query, server.memory().scans());
         this.contention = new SharedCopy<>(
                 () -> copy(true).thenComposeAsync(this::contention).thenApply(Described::new));
         this.allLocks = new SharedCopy<>(() -> copy(false));
@@ -345,34 +347,38 @@ public final class Console {
     private record AllSessions(List<SessionView> sessions, Set<Long> waiting) {}
 
     /**
-     * Returns a page of the key-value store, without the values.
+     * Returns a page of the key-value store, without the values. A caller that stops waiting completes the future.
      *
      * @param after the last key of the previous page; empty for the first page
-     * @param threads reads the records
      */
-    public CompletionStage<Object> records(Caller caller, String prefix, String after, Executor threads) {
-        RecordScan scan = new RecordScan(sequencer, caller, threads);
-        List<Views.StoredRecord> found = new ArrayList<>();
-        return scan.visit(prefix, after, record -> found.size() < PAGE && found.add(Views.StoredRecord.of(record)))
-                .thenCombine(
-                        scan.count(),
-                        (complete, total) -> new Views.Records(System.currentTimeMillis(), total, found, !complete));
+    public CompletableFuture<Object> records(Caller caller, String prefix, String after) {
+        return scans.ask(caller, new RecordPage(prefix, after), 1);
+    }
+
+    private record RecordPage(String prefix, String after) implements SharedScans.Scan {
+        @Override
+        public IntFunction<Object> run(RecordScan records) {
+            List<Views.StoredRecord> found = new ArrayList<>();
+            boolean complete = records.visit(
+                    prefix, after, record -> found.size() < PAGE && found.add(Views.StoredRecord.of(record)));
+            int total = records.count();
+            return page -> new Views.Records(System.currentTimeMillis(), total, found, !complete);
+        }
     }
 
     /**
-     * Returns a page of the run-once jobs, each with its last runs.
+     * Returns a page of the run-once jobs, each with its last runs. A caller that stops waiting completes the future.
      *
      * @param prefix the start of the jobs' names
      * @param after the last name of the previous page; empty for the first page
-     * @param threads reads the records
      */
-    public CompletionStage<Object> jobs(Caller caller, String prefix, String after, Executor threads) {
-        return new JobSearch(new RecordScan(sequencer, caller, threads), prefix, after).start();
+    public CompletableFuture<Object> jobs(Caller caller, String prefix, String after) {
+        return scans.ask(caller, new JobSearch.Scan(prefix, after), 1);
     }
 
-    /** Returns the states of the jobs that a caller may see. {@code threads} reads the records. */
-    public JobStates jobStates(Caller caller, Executor threads) {
-        return new JobStates(new RecordScan(sequencer, caller, threads));
+    /** Returns the states of the jobs that a caller may see. */
+    public JobStates jobStates(Caller caller) {
+        return new JobStates(scans, caller);
     }
 
     /**
@@ -454,13 +460,12 @@ public final class Console {
      */
     public CompletionStage<String> metrics(Caller caller, String contentType, Executor threads) {
         require(caller, Need.SEE_SERVER, "read the metrics");
-        RecordScan records = new RecordScan(sequencer, caller, threads);
-        CompletionStage<Optional<JobScan.Found>> jobs =
-                latestJobs.get(() -> JobScan.find(records, "", false, JobMetric.MAX_JOBS));
+        CompletionStage<?> jobs =
+                latestJobs.refresh(() -> scans.runBeside(LatestJobs.Figures::read, LatestJobs.MAX_AGE));
         return sequencer
                 .query(State::of)
                 .thenCombineAsync(shortages(), (state, full) -> prometheus().update(state, full), threads)
-                .thenCombineAsync(jobs, (page, found) -> page.text(found, contentType), threads);
+                .thenCombineAsync(jobs, (page, scanned) -> page.text(latestJobs.get(), contentType), threads);
     }
 
     /** Returns the metrics of this node alone. Needs no leader. */

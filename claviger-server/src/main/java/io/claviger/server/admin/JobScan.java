@@ -1,6 +1,7 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
+import io.claviger.engine.LockView;
 import io.claviger.engine.RecordView;
 import io.claviger.internal.DerivedNames;
 import io.claviger.once.JobHistory;
@@ -9,131 +10,153 @@ import io.claviger.once.JobStatus;
 import io.claviger.once.JobSurvey;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Predicate;
+import java.util.function.Consumer;
 
-/** One pass over the records of jobs. It counts the jobs by state, and keeps the first ones, troubled before healthy. */
+/** Turns a listing of records into the states of their jobs. Its memory does not depend on their number. Blocks. */
 final class JobScan {
-    /** The engine's thread looks up this many locks in one step. */
-    private static final int STEP = 1_000;
+    /** A job is left out if its name continues the names of this many other jobs, each after a slash. */
+    static final int MAX_NESTED_JOBS = 16;
 
-    /**
-     * The result of a scan.
-     *
-     * @param complete false if runs of jobs that are not periodic were left out
-     */
-    record Found(List<JobStatus> first, Map<JobStatus.State, Integer> counts, boolean complete) {
-        int count(JobStatus.State state) {
-            return counts.getOrDefault(state, 0);
-        }
+    /** The approximate memory of a {@link JobHistory} without its texts, and the most that these take. */
+    private static final int JOB_BYTES = 1 << 10;
 
-        int total() {
-            return counts.values().stream().mapToInt(Integer::intValue).sum();
-        }
+    private static final int MAX_TEXT_BYTES = 48 << 10;
+
+    /** Which jobs a scan reports. */
+    enum Scope {
+        /** Those that {@code once check} covers. */
+        WATCHED,
+        /** The same, and it counts the stand-bys of all periodic jobs. */
+        WATCHED_WITH_STAND_BYS,
+        ALL
     }
+
+    /** The lock of a job if its newest run holds it, and otherwise the current record of that run. */
+    private record Lookup(Optional<LockView> lock, Optional<RecordView> record) {}
 
     private final RecordScan records;
-    private final Predicate<String> names;
-    private final int limit;
-    private final NavigableSet<JobStatus> first = new TreeSet<>(JobStatus.TROUBLED_FIRST);
-    private final Map<JobStatus.State, Integer> counts = new EnumMap<>(JobStatus.State.class);
-    private final List<JobHistory> unfinished = new ArrayList<>();
+    private final Scope scope;
+    private final Consumer<JobStatus> found;
+    private final JobSurvey survey;
+    private final List<JobHistory> unsettled = new ArrayList<>();
+    private long unsettledBytes;
+    private long textBytes;
     private int lastingRuns;
+    private int standBys;
+    private int leftOut;
+    private Optional<String> lastLeftOut = Optional.empty();
 
-    private JobScan(RecordScan records, Predicate<String> names, int limit) {
+    JobScan(RecordScan records, Scope scope, Consumer<JobStatus> found) {
         this.records = records;
-        this.names = names;
-        this.limit = limit;
-    }
-
-    /**
-     * Finds the jobs whose names begin with a prefix.
-     *
-     * @param withAllJobs whether to find more than the jobs that {@code once check} covers
-     */
-    static CompletionStage<Found> find(RecordScan records, String prefix, boolean withAllJobs, int limit) {
-        return new JobScan(records, name -> name.startsWith(prefix), limit).scan(prefix, withAllJobs);
-    }
-
-    static CompletionStage<Found> findOne(RecordScan records, String name) {
-        return new JobScan(records, name::equals, 1).scan(name + "/", true);
+        this.scope = scope;
+        this.found = found;
+        this.survey = JobSurvey.ofAllJobs(Instant.now(), scope == Scope.ALL, MAX_NESTED_JOBS, this::closed);
     }
 
     static boolean holds(LockMachine machine, String name, long token) {
         return machine.holders(name, 1).stream().anyMatch(holder -> holder.token() == token);
     }
 
-    private CompletionStage<Found> scan(String prefix, boolean withAllJobs) {
-        JobSurvey survey = new JobSurvey(Instant.now(), withAllJobs, this::found);
-        return records.visit(DerivedNames.ONCE_PREFIX + prefix, "", record -> {
-                    if (!withAllJobs
-                            || record.leftNanos() != Long.MAX_VALUE
-                            || ++lastingRuns <= JobSearch.MAX_RECORDS) {
-                        survey.add(RecordScan.entry(record));
-                    }
-                    return true;
-                })
-                .thenRun(survey::finish)
-                .thenCompose(listed -> settle(0))
-                .thenApply(settled -> new Found(List.copyOf(first), counts, lastingRuns <= JobSearch.MAX_RECORDS));
+    /** Reads the records whose keys begin as those of jobs with a prefix, and finishes. */
+    JobScan read(String prefix) {
+        records.visit(DerivedNames.ONCE_PREFIX + prefix, "", record -> {
+            add(record);
+            return true;
+        });
+        return finish();
     }
 
-    private void found(JobHistory job) {
-        if (job.unfinished().isPresent()) {
-            unfinished.add(job);
+    /** Takes the next record in the order of the keys. */
+    void add(RecordView record) {
+        if (scope == Scope.ALL && record.leftNanos() == Long.MAX_VALUE && ++lastingRuns > JobSearch.MAX_RECORDS) {
+            return;
+        }
+        if (!survey.add(RecordScan.entry(record))) {
+            Optional<String> job = DerivedNames.ownerOfRecord(record.key());
+            leftOut += job.equals(lastLeftOut) ? 0 : 1;
+            lastLeftOut = job;
+        }
+        textBytes +=
+                (long) Character.BYTES * (record.key().length() + record.value().length());
+        if (unsettledBytes > RecordScan.STEP_BYTES) {
+            settle();
+        }
+    }
+
+    /** Reports the last jobs. */
+    JobScan finish() {
+        survey.finish();
+        settle();
+        return this;
+    }
+
+    /** Returns whether no job was left out, and no run of a job that is not periodic. */
+    boolean isComplete() {
+        return leftOut == 0 && lastingRuns <= JobSearch.MAX_RECORDS;
+    }
+
+    /** Returns the number of jobs that are nested too deeply. */
+    int leftOut() {
+        return leftOut;
+    }
+
+    /** Returns the number of requests that wait behind the run of a periodic job. */
+    int standBys() {
+        return standBys;
+    }
+
+    private void closed(JobHistory job) {
+        if (scope == Scope.WATCHED_WITH_STAND_BYS
+                || (isReported(job) && job.unfinished().isPresent())) {
+            unsettled.add(job);
+            unsettledBytes += JOB_BYTES + Math.min(textBytes, MAX_TEXT_BYTES);
         } else {
-            count(job);
+            report(job);
+        }
+        textBytes = 0;
+    }
+
+    private boolean isReported(JobHistory job) {
+        return scope == Scope.ALL || job.isWatched();
+    }
+
+    private void report(JobHistory job) {
+        if (isReported(job)) {
+            found.accept(job.watchedStatus());
         }
     }
 
-    private void count(JobHistory job) {
-        JobStatus status = job.watchedStatus();
-        if (names.test(status.name())) {
-            counts.merge(status.state(), 1, Integer::sum);
-            first.add(status);
-            if (first.size() > limit) {
-                first.pollLast();
+    /** Looks up the locks, to tell running attempts from abandoned ones, and to count the stand-bys. */
+    private void settle() {
+        if (unsettled.isEmpty()) {
+            return;
+        }
+        List<JobRun> runs =
+                unsettled.stream().map(job -> job.status().lastRun()).toList();
+        List<Lookup> lookups = records.engine()
+                .query(machine -> runs.stream().map(run -> lookUp(machine, run)).toList());
+        for (int i = 0; i < runs.size(); i++) {
+            JobHistory job = unsettled.get(i);
+            Lookup lookup = lookups.get(i);
+            if (lookup.lock().isPresent()) {
+                standBys += StandBys.ofJob(job.status(), lookup.lock().orElseThrow());
+            } else if (job.unfinished().isPresent()) {
+                job.lostItsLock(lookup.record()
+                        .filter(record -> records.caller().maySeeRecord(record.key()))
+                        .map(RecordScan::entry));
             }
+            report(job);
         }
+        unsettled.clear();
+        unsettledBytes = 0;
     }
 
-    /** Tells running attempts from abandoned ones. */
-    private CompletionStage<Void> settle(int from) {
-        if (from >= unfinished.size()) {
-            return CompletableFuture.completedFuture(null);
+    private static Lookup lookUp(LockMachine machine, JobRun run) {
+        if (holds(machine, run.name(), run.token())) {
+            return new Lookup(machine.lock(run.name(), 1, 0), Optional.empty());
         }
-        List<JobHistory> step = unfinished.subList(from, Math.min(unfinished.size(), from + STEP));
-        return records.sequencer()
-                .query(machine -> withoutLock(machine, step))
-                .thenComposeAsync(
-                        ended -> {
-                            ended.forEach((job, record) -> job.lostItsLock(record.map(RecordScan::entry)));
-                            step.forEach(this::count);
-                            return settle(from + STEP);
-                        },
-                        records.threads());
-    }
-
-    /** Returns the jobs whose attempt does not hold its lock, each with the current record of its run. */
-    private Map<JobHistory, Optional<RecordView>> withoutLock(LockMachine machine, List<JobHistory> jobs) {
-        Map<JobHistory, Optional<RecordView>> ended = new HashMap<>();
-        for (JobHistory job : jobs) {
-            JobRun run = job.unfinished().orElseThrow();
-            if (!holds(machine, run.name(), run.token())) {
-                ended.put(
-                        job,
-                        machine.record(DerivedNames.onceRecord(run.name(), run.key()))
-                                .filter(record -> records.caller().maySeeRecord(record.key())));
-            }
-        }
-        return ended;
+        return new Lookup(Optional.empty(), machine.record(DerivedNames.onceRecord(run.name(), run.key())));
     }
 }

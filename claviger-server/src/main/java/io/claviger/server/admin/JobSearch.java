@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletionStage;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,6 @@ final class JobSearch {
 
     /** A search ends after this many visible records, so that a job with very many keys cannot make it slow. */
     static final int MAX_RECORDS = 100_000;
-
-    private static final int MAX_HOST_LENGTH = 255;
 
     private static final Comparator<Found> NEWEST_FIRST = Comparator.<Found>comparingLong(
                     found -> found.run().startedMillis())
@@ -52,7 +50,7 @@ final class JobSearch {
             return new Run(
                     run.key(),
                     run.state().word(),
-                    run.host().substring(0, Math.min(run.host().length(), MAX_HOST_LENGTH)),
+                    run.host(),
                     run.attempts(),
                     run.started().toEpochMilli(),
                     run.duration().map(length -> length.toMillis() / 1e3).orElse(null),
@@ -74,18 +72,28 @@ final class JobSearch {
     private int read;
 
     /**
+     * Describes a search.
+     *
      * @param prefix the start of the jobs' names
      * @param afterName the last name of the previous page; empty for the first page
      */
-    JobSearch(RecordScan records, String prefix, String afterName) {
+    record Scan(String prefix, String afterName) implements SharedScans.Scan {
+        @Override
+        public IntFunction<Object> run(RecordScan records) {
+            Jobs found = new JobSearch(records, prefix, afterName).run();
+            return page -> found;
+        }
+    }
+
+    private JobSearch(RecordScan records, String prefix, String afterName) {
         this.records = records;
         this.prefix = prefix;
         this.afterName = afterName;
     }
 
-    CompletionStage<Object> start() {
-        return records.visit(DerivedNames.ONCE_PREFIX + prefix, "", this::visit)
-                .thenCompose(complete -> records.sequencer().query(machine -> page(machine, complete)));
+    private Jobs run() {
+        boolean complete = records.visit(DerivedNames.ONCE_PREFIX + prefix, "", this::visit);
+        return records.engine().query(machine -> page(machine, complete));
     }
 
     private boolean visit(RecordView record) {

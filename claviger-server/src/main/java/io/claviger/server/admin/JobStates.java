@@ -1,18 +1,30 @@
 package io.claviger.server.admin;
 
+import io.claviger.engine.RecordView;
 import io.claviger.once.JobStatus;
 import io.claviger.once.Occurrence;
+import io.claviger.server.access.Caller;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The jobs that a caller may see, each with its state and its last runs, for the console (SPEC O15). */
+/**
+ * The jobs that a caller may see, each with its state and its last runs, for the console (SPEC O15). A caller that stops
+ * waiting completes its future, so that the scan can end.
+ */
 public final class JobStates {
-    private final RecordScan records;
+    /** On a page, the keys and hosts of one job's runs have at most this many characters. Older runs are left out. */
+    static final int MAX_RUNS_LENGTH = Occurrence.KEPT_RUNS * 128;
 
+    private final SharedScans scans;
+    private final Caller caller;
+
+    /** A muted job counts only as muted. */
     record Listing(
             long timeMillis,
             int found,
@@ -20,6 +32,7 @@ public final class JobStates {
             int failed,
             int running,
             int ok,
+            int muted,
             boolean complete,
             List<Job> jobs) {}
 
@@ -31,6 +44,10 @@ public final class JobStates {
             @Nullable Long expectedMillis,
             @Nullable Long overdueSinceMillis,
             @Nullable Long lastSuccessMillis,
+            @Nullable Long mutedUntilMillis,
+            @Nullable Double toleranceSeconds,
+            @Nullable String failure,
+            @Nullable IdleStarts idleStarts,
             JobSearch.Run lastRun,
             List<JobSearch.Run> runs) {
         static Job of(JobStatus job, List<JobSearch.Run> runs) {
@@ -39,63 +56,156 @@ public final class JobStates {
                     job.state().word(),
                     job.occurrence().map(Occurrence::schedule).orElse(null),
                     job.occurrence().map(Occurrence::zone).orElse(null),
+                    millis(job.occurrence().map(Occurrence::expected)),
+                    millis(job.overdueSince()),
+                    millis(job.lastSuccess()),
+                    millis(job.mutedUntil()),
                     job.occurrence()
-                            .map(Occurrence::expected)
-                            .map(Instant::toEpochMilli)
+                            .map(own -> own.tolerance().toMillis() / 1e3)
                             .orElse(null),
-                    job.overdueSince().map(Instant::toEpochMilli).orElse(null),
-                    job.lastSuccess().map(Instant::toEpochMilli).orElse(null),
+                    job.failure()
+                            .or(() -> job.failedStart().flatMap(JobStatus.Start::failure))
+                            .orElse(null),
+                    job.idleStarts()
+                            .map(idle -> new IdleStarts(
+                                    idle.count(), idle.host(), idle.last().toEpochMilli()))
+                            .orElse(null),
                     JobSearch.Run.of(job.lastRun()),
                     runs);
         }
+
+        private static @Nullable Long millis(Optional<Instant> time) {
+            return time.map(Instant::toEpochMilli).orElse(null);
+        }
     }
 
-    JobStates(RecordScan records) {
-        this.records = records;
+    record IdleStarts(int count, String host, long lastMillis) {}
+
+    JobStates(SharedScans scans, Caller caller) {
+        this.scans = scans;
+        this.caller = caller;
     }
 
     /** Returns a page, from 1, of the jobs whose names begin with a prefix. */
-    public CompletionStage<Object> page(String prefix, int page) {
-        return JobScan.find(records, prefix, true, page * Console.PAGE)
-                .thenCompose(found -> withRuns(found, (page - 1) * Console.PAGE));
+    public CompletableFuture<Object> page(String prefix, int page) {
+        return scans.ask(caller, new Pages(prefix), page);
     }
 
     /** Returns a list with one job, or an empty one. */
-    public CompletionStage<Object> one(String name) {
-        return JobScan.findOne(records, name).thenCompose(found -> withRuns(found, 0));
+    public CompletableFuture<Object> one(String name) {
+        return scans.ask(caller, new One(name), 1);
     }
 
     /** Returns the first jobs for which {@code once check} fails, without their runs. */
-    public CompletionStage<Object> troubled() {
-        return JobScan.find(records, "", false, Console.PAGE)
-                .thenApply(found -> listing(
-                        found,
-                        found.first().stream()
-                                .filter(job -> !job.isHealthy())
-                                .map(job -> Job.of(job, List.of()))
-                                .toList()));
+    public CompletableFuture<Object> troubled() {
+        return scans.ask(caller, new Troubled(), 1);
     }
 
-    /** Reads one job after the other, so that other clients get their turn in between. */
-    private CompletionStage<Object> withRuns(JobScan.Found found, int skipped) {
-        List<Job> jobs = new ArrayList<>();
-        CompletionStage<Void> read = CompletableFuture.completedFuture(null);
-        for (JobStatus job : found.first().stream().skip(skipped).toList()) {
-            read = read.thenCompose(previous -> new RecentRuns(job).read(records))
-                    .thenAccept(runs -> jobs.add(Job.of(job, runs)));
+    private record Pages(String prefix) implements SharedScans.Scan {
+        @Override
+        public IntFunction<Object> run(RecordScan records) {
+            JobWindow window = JobWindow.first(records, prefix, JobScan.Scope.ALL);
+            return page -> {
+                Details details = new Details(records);
+                window.names((page - 1) * Console.PAGE, Console.PAGE)
+                        .forEach(name -> details.addWithRuns(name, MAX_RUNS_LENGTH));
+                return details.listing(window);
+            };
         }
-        return read.thenApply(all -> listing(found, jobs));
     }
 
-    private static Listing listing(JobScan.Found found, List<Job> jobs) {
-        return new Listing(
-                System.currentTimeMillis(),
-                found.total(),
-                found.count(JobStatus.State.OVERDUE),
-                found.count(JobStatus.State.FAILED),
-                found.count(JobStatus.State.RUNNING),
-                found.count(JobStatus.State.OK),
-                found.complete(),
-                jobs);
+    private record Troubled() implements SharedScans.Scan {
+        @Override
+        public IntFunction<Object> run(RecordScan records) {
+            JobWindow window = JobWindow.first(records, "", JobScan.Scope.WATCHED);
+            int troubled = window.count(JobStatus.State.OVERDUE) + window.count(JobStatus.State.FAILED);
+            Details details = new Details(records);
+            window.names(0, Math.min(troubled, Console.PAGE)).forEach(details::addIfTroubled);
+            return page -> details.listing(window);
+        }
+    }
+
+    private record One(String name) implements SharedScans.Scan {
+        @Override
+        public IntFunction<Object> run(RecordScan records) {
+            Details details = new Details(records);
+            Optional<JobStatus> job = details.addWithRuns(name, Integer.MAX_VALUE);
+            Optional<JobStatus.State> state =
+                    job.filter(found -> found.mutedUntil().isEmpty()).map(JobStatus::state);
+            return page -> new Listing(
+                    System.currentTimeMillis(),
+                    details.jobs.size(),
+                    count(state, JobStatus.State.OVERDUE),
+                    count(state, JobStatus.State.FAILED),
+                    count(state, JobStatus.State.RUNNING),
+                    count(state, JobStatus.State.OK),
+                    job.flatMap(JobStatus::mutedUntil).isPresent() ? 1 : 0,
+                    details.complete,
+                    details.jobs);
+        }
+
+        private static int count(Optional<JobStatus.State> state, JobStatus.State counted) {
+            return state.equals(Optional.of(counted)) ? 1 : 0;
+        }
+    }
+
+    /** Reads the jobs of one answer again, since a window has only their names. */
+    private static final class Details {
+        private final RecordScan records;
+        final List<Job> jobs = new ArrayList<>();
+        boolean complete = true;
+
+        Details(RecordScan records) {
+            this.records = records;
+        }
+
+        void addIfTroubled(String name) {
+            status(name, JobScan.Scope.WATCHED, record -> {})
+                    .filter(JobStatus::needsAttention)
+                    .ifPresent(job -> jobs.add(Job.of(job, List.of())));
+        }
+
+        Optional<JobStatus> addWithRuns(String name, int maxLength) {
+            RecentRuns runs = new RecentRuns(name);
+            Optional<JobStatus> status = status(name, JobScan.Scope.ALL, runs::add);
+            status.ifPresent(job -> jobs.add(Job.of(job, fitting(runs.of(job, records.engine()), maxLength))));
+            return status;
+        }
+
+        private Optional<JobStatus> status(String name, JobScan.Scope scope, Consumer<RecordView> runs) {
+            List<JobStatus> found = new ArrayList<>();
+            JobScan scan = new JobScan(records, scope, found::add);
+            records.visitJob(name, record -> {
+                scan.add(record);
+                runs.accept(record);
+            });
+            complete &= scan.finish().isComplete();
+            return found.stream().filter(job -> job.name().equals(name)).findFirst();
+        }
+
+        private List<JobSearch.Run> fitting(List<JobSearch.Run> runs, int maxLength) {
+            int length = 0;
+            for (int i = 0; i < runs.size(); i++) {
+                length += runs.get(i).key().length() + runs.get(i).host().length();
+                if (length > maxLength) {
+                    complete = false;
+                    return List.copyOf(runs.subList(0, i));
+                }
+            }
+            return runs;
+        }
+
+        Listing listing(JobWindow window) {
+            return new Listing(
+                    System.currentTimeMillis(),
+                    window.total(),
+                    window.count(JobStatus.State.OVERDUE),
+                    window.count(JobStatus.State.FAILED),
+                    window.count(JobStatus.State.RUNNING),
+                    window.count(JobStatus.State.OK),
+                    window.muted(),
+                    complete && window.isComplete(),
+                    jobs);
+        }
     }
 }

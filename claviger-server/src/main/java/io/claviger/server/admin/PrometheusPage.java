@@ -1,8 +1,8 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
+import io.claviger.once.JobGauges;
 import io.claviger.once.JobMetric;
-import io.claviger.once.JobStatus;
 import io.claviger.server.metrics.LockMeters;
 import io.claviger.server.net.Front;
 import io.claviger.wire.Shortage;
@@ -27,8 +27,8 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics of a server as text for Prometheus. It names up to 1,000 periodic jobs and no other locks, so its length
- * is limited. Thread-safe.
+ * The metrics of a server as text for Prometheus. It names the periodic jobs that {@link JobGauges} selects and no other
+ * locks, so its length is limited. Thread-safe.
  */
 public final class PrometheusPage {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -36,7 +36,7 @@ public final class PrometheusPage {
     private final MultiGauge differing;
     private volatile State state = new State(0, 0, 0, 0, 0);
     private volatile List<Shortage> full = List.of();
-    private volatile Optional<JobScan.Found> jobs = Optional.empty();
+    private volatile Optional<LatestJobs.Figures> jobs = Optional.empty();
 
     /** The gauges of the engine at one moment. */
     public record State(int locks, int holders, int waiters, int sessions, int records) {
@@ -68,14 +68,13 @@ public final class PrometheusPage {
         for (JobMetric metric : JobMetric.values()) {
             registry.getPrometheusRegistry().register((Collector) () -> snapshot(metric));
         }
-        Gauge.builder(
-                        JobMetric.OMITTED,
-                        this,
-                        page -> page.jobs
-                                .map(found -> Math.max(0.0, found.total() - JobMetric.MAX_JOBS))
-                                .orElse(Double.NaN))
-                .description(JobMetric.OMITTED_DESCRIPTION)
-                .register(registry);
+        for (JobMetric.Total total : JobMetric.Total.values()) {
+            scanned(total.meter(), total.description(), found -> total.of(found.jobs()));
+        }
+        scanned(
+                "claviger.lock.standbys",
+                "Waiters that stand by for a periodic job or a leader, and are not blocked",
+                found -> Math.min(found.standBys(), state.waiters()));
         cluster = server.cluster();
         differing = MultiGauge.builder("claviger.cluster.state.differs")
                 .description("1 if the state of the node differs from that of the majority")
@@ -123,7 +122,7 @@ public final class PrometheusPage {
     }
 
     /** Returns the page in the format with this content type. The jobs are empty if their state is unknown. */
-    String text(Optional<JobScan.Found> jobsNow, String contentType) {
+    synchronized String text(Optional<LatestJobs.Figures> jobsNow, String contentType) {
         jobs = jobsNow;
         listNodes();
         return registry.scrape(contentType);
@@ -132,10 +131,10 @@ public final class PrometheusPage {
     private GaugeSnapshot snapshot(JobMetric metric) {
         GaugeSnapshot.Builder gauge =
                 GaugeSnapshot.builder().name(metric.meter().replace('.', '_')).help(metric.description());
-        for (JobStatus job : jobs.map(JobScan.Found::first).orElse(List.of())) {
+        for (JobGauges.Row job : jobs.map(found -> found.jobs().rows()).orElse(List.of())) {
             gauge.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
                     .labels(Labels.of(JobMetric.LABEL, job.name()))
-                    .value(metric.of(job))
+                    .value(job.value(metric))
                     .build());
         }
         return gauge.build();
@@ -159,6 +158,12 @@ public final class PrometheusPage {
         return cluster.nodes().stream()
                 .filter(node -> node.answers() == answering)
                 .count();
+    }
+
+    private void scanned(String name, String description, ToDoubleFunction<LatestJobs.Figures> value) {
+        Gauge.builder(name, this, page -> page.jobs.map(value::applyAsDouble).orElse(Double.NaN))
+                .description(description)
+                .register(registry);
     }
 
     private void gauge(String name, String description, ToDoubleFunction<State> value) {

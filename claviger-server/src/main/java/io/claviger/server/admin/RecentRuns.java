@@ -1,6 +1,6 @@
 package io.claviger.server.admin;
 
-import io.claviger.internal.DerivedNames;
+import io.claviger.engine.RecordView;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStatus;
 import io.claviger.once.Occurrence;
@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
@@ -22,38 +21,30 @@ final class RecentRuns {
     private static final Pattern REGULAR =
             Pattern.compile("hour|day|week|(\\*(/\\d+)?|\\d+)( \\*){4}|\\d+ \\d+ \\* \\* [*\\d]");
 
-    private final JobStatus job;
+    private final String name;
     private final Instant now = Instant.now();
     private final NavigableSet<RunRecord> last = new TreeSet<>(RunRecord.order(now));
     private int visited;
 
-    RecentRuns(JobStatus job) {
-        this.job = job;
+    RecentRuns(String name) {
+        this.name = name;
     }
 
-    /** Returns the runs, the newest first. */
-    CompletionStage<List<JobSearch.Run>> read(RecordScan records) {
-        String prefix = DerivedNames.onceRecord(job.name(), "");
-        return records.visit(prefix, "", record -> {
-                    if (record.key().indexOf('/', prefix.length()) < 0) {
-                        RunRecord.of(RecordScan.entry(record)).ifPresent(this::add);
-                    }
-                    return ++visited < JobSearch.MAX_RECORDS;
-                })
-                .thenCompose(complete -> records.sequencer().query(machine -> machine.holders(job.name(), 1)))
-                .thenApplyAsync(
-                        holders -> list(holders.isEmpty() ? -1 : holders.get(0).token()), records.threads());
-    }
-
-    private void add(RunRecord record) {
-        last.add(record);
+    /** Takes a record. Those that are no runs of the job are ignored. */
+    void add(RecordView record) {
+        if (++visited <= JobSearch.MAX_RECORDS) {
+            RunRecord.of(RecordScan.entry(record))
+                    .filter(read -> read.run().name().equals(name))
+                    .ifPresent(last::add);
+        }
         if (last.size() > Occurrence.KEPT_RUNS) {
             last.pollFirst();
         }
     }
 
-    private List<JobSearch.Run> list(long holder) {
-        if (last.isEmpty()) {
+    /** Returns the runs, the newest first. Blocks. */
+    List<JobSearch.Run> of(JobStatus job, RecordScan.Engine engine) {
+        if (last.isEmpty() && job.hasRun()) {
             last.add(new RunRecord(job.lastRun(), job.occurrence(), 0, Optional.empty(), true));
         }
         List<JobSearch.Run> runs = new ArrayList<>();
@@ -67,10 +58,16 @@ final class RecentRuns {
                 runs.addAll(missedBetween(own.get(), later.get()));
             }
             JobRun run = record.run();
-            runs.add(JobSearch.Run.of(run.token() == holder || run.equals(job.lastRun()) ? run : run.abandoned()));
+            runs.add(JobSearch.Run.of(isAbandoned(run, job, engine) ? run.abandoned() : run));
             later = own.isPresent() ? own : later;
         }
         return runs.stream().limit(Occurrence.KEPT_RUNS).toList();
+    }
+
+    private static boolean isAbandoned(JobRun run, JobStatus job, RecordScan.Engine engine) {
+        return run.state() == JobRun.State.RUNNING
+                && !run.equals(job.lastRun())
+                && !engine.query(machine -> JobScan.holds(machine, run.name(), run.token()));
     }
 
     private List<JobSearch.Run> missedBetween(Occurrence earlier, Occurrence later) {

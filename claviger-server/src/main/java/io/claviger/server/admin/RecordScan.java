@@ -1,43 +1,99 @@
 package io.claviger.server.admin;
 
+import io.claviger.engine.LockMachine;
 import io.claviger.engine.RecordView;
+import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import io.claviger.server.access.Caller;
-import io.claviger.server.sequencer.Sequencer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
- * Reads the records that a caller may see. The engine's thread only lists the records, in short steps.
+ * Reads the records that a caller may see, in a thread of {@link SharedScans}. The engine's thread only lists the records,
+ * in short steps. All methods block.
  *
- * @param threads filters and visits the records, one step after the other
+ * @param maxBytes the memory that the scan may keep
  */
-record RecordScan(Sequencer sequencer, Caller caller, Executor threads) {
-    static final int STEP_BYTES = 1 << 20;
+record RecordScan(Engine engine, Caller caller, long maxBytes) {
+    static final int STEP_BYTES = 256 << 10;
+    static final int STEP_RECORDS = 1_000;
 
-    private static final int STEP_RECORDS = 1_000;
+    /** Lets the engine's thread answer a question, and waits for it. Throws if the scan must end. */
+    interface Engine {
+        <T> T query(Function<LockMachine, T> question);
+    }
+
+    private record Step(List<RecordView> records, boolean isLast) {
+        static Step read(LockMachine machine, String prefix, String after) {
+            List<RecordView> records = machine.records(prefix, after, STEP_RECORDS, STEP_BYTES);
+            return new Step(
+                    records,
+                    records.isEmpty()
+                            || machine.records(prefix, lastKey(records), 1, 0).isEmpty());
+        }
+    }
 
     /**
      * Visits records in the order of their keys.
      *
      * @param after only records after this key; empty for all
      * @param visitor returns whether the scan goes on
-     * @return completes with false if the visitor has ended the scan
+     * @return false if the visitor has ended the scan
      */
-    CompletionStage<Boolean> visit(String prefix, String after, Predicate<RecordView> visitor) {
-        return sequencer
-                .query(machine -> machine.records(prefix, after, STEP_RECORDS, STEP_BYTES))
-                .thenComposeAsync(
-                        step -> step.isEmpty() || !goesOn(step, visitor)
-                                ? CompletableFuture.completedFuture(step.isEmpty())
-                                : visit(prefix, step.get(step.size() - 1).key(), visitor),
-                        threads);
+    boolean visit(String prefix, String after, Predicate<RecordView> visitor) {
+        return visit(prefix, after, visitor, UnaryOperator.identity());
+    }
+
+    /**
+     * Visits the records of one job, and those under the names that are derived from its name. It leaps over the records
+     * of other jobs whose names continue this one after a slash.
+     */
+    void visitJob(String name, Consumer<RecordView> visitor) {
+        String prefix = DerivedNames.onceRecord(name, "");
+        String derived = DerivedNames.ONCE_PREFIX + DerivedNames.itemLock(name, "");
+        Predicate<String> isOwn = key -> key.indexOf('/', prefix.length()) < 0 || key.startsWith(derived);
+        Predicate<RecordView> ownVisitor = record -> {
+            if (isOwn.test(record.key())) {
+                visitor.accept(record);
+            }
+            return true;
+        };
+        visit(prefix, "", ownVisitor, last -> isOwn.test(last) ? last : behindBranch(last, prefix.length()));
+    }
+
+    /** Returns a key behind nearly all that agree with a key up to its next slash from a position, and never an earlier key. */
+    private static String behindBranch(String key, int from) {
+        int end = key.indexOf('/', from) + 1;
+        return end == key.length() || key.charAt(end) < Character.MIN_SURROGATE
+                ? key.substring(0, end) + Character.MAX_VALUE
+                : key;
+    }
+
+    /** @param resume returns the key after which the next step begins, for the last key of a step */
+    private boolean visit(String prefix, String after, Predicate<RecordView> visitor, UnaryOperator<String> resume) {
+        for (String position = after; ; ) {
+            String from = position;
+            Step step = engine.query(machine -> Step.read(machine, prefix, from));
+            for (RecordView record : step.records()) {
+                if (caller.maySeeRecord(record.key()) && !visitor.test(record)) {
+                    return false;
+                }
+            }
+            if (step.isLast()) {
+                return true;
+            }
+            position = resume.apply(lastKey(step.records()));
+        }
+    }
+
+    private static String lastKey(List<RecordView> records) {
+        return records.get(records.size() - 1).key();
     }
 
     /** Returns a record as a client gets it. */
@@ -51,16 +107,13 @@ record RecordScan(Sequencer sequencer, Caller caller, Executor threads) {
                         : Optional.of(Duration.ofNanos(record.leftNanos())));
     }
 
-    private boolean goesOn(List<RecordView> step, Predicate<RecordView> visitor) {
-        return step.stream().filter(record -> caller.maySeeRecord(record.key())).allMatch(visitor);
-    }
-
     /** Returns the number of records. Visits them, unless the caller may see all. */
-    CompletionStage<Integer> count() {
+    int count() {
         if (caller.maySeeServer()) {
-            return sequencer.query(machine -> machine.recordCount());
+            return engine.query(LockMachine::recordCount);
         }
         int[] count = {0};
-        return visit("", "", record -> ++count[0] > 0).thenApply(complete -> count[0]);
+        visit("", "", record -> ++count[0] > 0);
+        return count[0];
     }
 }

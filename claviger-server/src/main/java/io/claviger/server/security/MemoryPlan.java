@@ -70,7 +70,12 @@ public record MemoryPlan(long heap) {
 
     /** Returns the limit of one lock's holders in a response, which is less than a frame. */
     public long page() {
-        return Math.min(heap / 48, Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4);
+        return Math.min(heap / 96, Protocol.MAX_SERVER_FRAME_BYTES * 3L / 4);
+    }
+
+    /** Returns the limit of the scans that list jobs and records for the console. */
+    public long scans() {
+        return heap / 96;
     }
 
     /** Returns the limit of the newest changes, which watches read. */
@@ -100,6 +105,7 @@ public record MemoryPlan(long heap) {
                 + history()
                 + changes()
                 + watches()
+                + scans()
                 + page();
     }
 }

@@ -2,25 +2,31 @@ package io.claviger.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.claviger.once.JobGauges;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
 class LatestJobsTest {
+    private final LatestJobs jobs = new LatestJobs(Duration.ofMillis(1));
+
+    private Optional<LatestJobs.Figures> scrape(CompletableFuture<LatestJobs.Figures> scan) {
+        jobs.refresh(() -> scan).join();
+        return jobs.get();
+    }
+
     @Test
     void O14_aScrapeOutlastsASlowOrFailedScan_andStartsNoSecondOne() {
-        LatestJobs jobs = new LatestJobs(Duration.ofMillis(1));
-        JobScan.Found found = new JobScan.Found(List.of(), Map.of(), true);
-        CompletableFuture<JobScan.Found> slow = new CompletableFuture<>();
-        assertThat(jobs.get(() -> slow).join()).isEmpty();
-        assertThat(jobs.get(() -> CompletableFuture.completedFuture(found)).join())
-                .isEmpty();
+        LatestJobs.Figures found = new LatestJobs.Figures(JobGauges.of(List.of()), 0);
+        CompletableFuture<LatestJobs.Figures> slow = new CompletableFuture<>();
+        assertThat(scrape(slow)).isEmpty();
+        assertThat(scrape(CompletableFuture.completedFuture(found))).isEmpty();
         slow.complete(found);
-        assertThat(jobs.get(() -> CompletableFuture.failedFuture(new IllegalStateException()))
-                        .join())
+        assertThat(scrape(CompletableFuture.failedFuture(new RejectedExecutionException())))
                 .contains(found);
-        assertThat(jobs.get(CompletableFuture::new).join()).contains(found);
+        assertThat(scrape(new CompletableFuture<>())).contains(found);
     }
 }

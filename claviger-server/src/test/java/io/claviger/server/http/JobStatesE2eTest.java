@@ -87,9 +87,11 @@ class JobStatesE2eTest {
                         "claviger_job_overdue{name=\"job0\"} 0.0",
                         "claviger_job_last_duration_seconds{name=\"job0\"} 1.5",
                         "claviger_job_last_success_timestamp_seconds{name=\"job0\"} " + (TODAY + 1_500) / 1e3,
-                        "claviger_jobs_omitted 3.0")
+                        "claviger_jobs_omitted 3.0",
+                        "claviger_jobs_omitted_troubled 0.0",
+                        "claviger_lock_standbys 0.0")
                 .filteredOn(line -> line.startsWith("claviger_job_"))
-                .hasSize(4_000);
+                .hasSize(6_000);
         assertThat(column(jobs("troubled=true"), "state")).containsExactly("overdue", "failed");
         assertThat(column(jobs("page=21"), "name")).containsExactly("job997", "job998", "job999");
     }

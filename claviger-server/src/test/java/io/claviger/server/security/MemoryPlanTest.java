@@ -26,6 +26,7 @@ class MemoryPlanTest {
             Map.entry("connections", MemoryPlan::connections),
             Map.entry("ids of", MemoryPlan::endedRequests),
             Map.entry("the holders", MemoryPlan::page),
+            Map.entry("scans of", MemoryPlan::scans),
             Map.entry("history", MemoryPlan::history),
             Map.entry("the newest changes", MemoryPlan::changes),
             Map.entry("watches", MemoryPlan::watches));

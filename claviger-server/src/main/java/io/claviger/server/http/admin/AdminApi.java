@@ -37,6 +37,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -167,13 +168,12 @@ public final class AdminApi implements Api {
                                 threads(context)))),
                 get(
                         "jobs",
-                        asked(context -> console.jobs(
-                                caller(context), text(context, "q"), text(context, "after"), threads(context)))),
-                get("job-states", asked(this::jobStates)),
+                        scanned(context -> console.jobs(caller(context), text(context, "q"), text(context, "after")))),
+                get("job-states", scanned(this::jobStates)),
                 get(
                         "records",
-                        asked(context -> console.records(
-                                caller(context), text(context, "q"), text(context, "after"), threads(context)))),
+                        scanned(context ->
+                                console.records(caller(context), text(context, "q"), text(context, "after")))),
                 get(
                         "events",
                         context -> answer(
@@ -195,8 +195,8 @@ public final class AdminApi implements Api {
                 .thenAcceptAsync(answer -> answer.answer(context), threads(context)));
     }
 
-    private CompletionStage<Object> jobStates(Context context) {
-        JobStates jobs = console.jobStates(caller(context), threads(context));
+    private CompletableFuture<Object> jobStates(Context context) {
+        JobStates jobs = console.jobStates(caller(context));
         String name = text(context, "name");
         String prefix = text(context, "q");
         boolean troubled = isSet(context, "troubled");
@@ -212,8 +212,8 @@ public final class AdminApi implements Api {
         String type = accepted.contains("application/openmetrics-text") ? OPEN_METRICS : PROMETHEUS;
         Executor threads = threads(context);
         CompletionStage<String> page = console.metrics(caller(context), type, threads);
-        context.future(() ->
-                within(page).thenAcceptAsync(text -> new Answer(200, type, text).answer(context), threads));
+        // The thread that has written a page also sends it, so that no pages pile up in a queue.
+        context.future(() -> within(page).thenAccept(text -> new Answer(200, type, text).answer(context)));
     }
 
     // ------------------------------------------------------------------------------------------ the API
@@ -241,6 +241,11 @@ public final class AdminApi implements Api {
         };
     }
 
+    /** Returns an endpoint whose scan learns of the timeout, so that it ends. */
+    private Handler scanned(Function<Context, CompletableFuture<Object>> scan) {
+        return asked(context -> scan.apply(context).orTimeout(HttpLimits.ENGINE.toMillis(), TimeUnit.MILLISECONDS));
+    }
+
     private static void fail(Context context, Throwable failure) {
         if (failure.getCause() instanceof DeniedException denied) {
             Answer.denied(denied).answer(context);
@@ -250,7 +255,7 @@ public final class AdminApi implements Api {
             Answer.error(503, refused.getMessage() + ". try again later").answer(context);
             return;
         }
-        if (!(failure instanceof TimeoutException)) {
+        if (!(failure instanceof TimeoutException || failure.getCause() instanceof TimeoutException)) {
             log.warn("A request to {} failed: {}", context.path(), failure.toString());
         }
         Answer.error(503, "the server did not answer in time. try again later").answer(context);
