@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from facts import RECOVERY_SECONDS
+from host import Host
 from instance import Instance
 from trial import Trial
 
@@ -147,19 +148,31 @@ def quiet(trial: Trial, _: random.Random) -> None:
     """Lasts for one period of the long job, after the effects of the earlier events have ended."""
     host, record = trial.host, trial.record
     disturbed = max([span.end for span in record.spans if span.end < time.time()], default=0)
+    if host.check_seconds and disturbed:
+        # The instances report the last effects after the next run.
+        sleep_until(host.scheduled_before(disturbed) + 2 * host.period_seconds - 1)
     trial.wait(lambda: trial.clock.between(disturbed, time.time()) > RECOVERY_SECONDS, RECOVERY_SECONDS)
     with trial.span("quiet"):
         time.sleep(host.period_seconds)
 
 
+def job_fails(trial: Trial, _: random.Random) -> None:
+    """All attempts for the next scheduled time fail. The event ends with that period."""
+    broken = trial.folder / "broken"
+    broken.touch()
+    sleep_until(trial.host.scheduled_before(time.time()) + 2 * trial.host.period_seconds - 1)
+    broken.unlink()
+
+
 @dataclass(frozen=True)
 class Event:
-    """`seconds` is its usual length with the recovery. It needs one of its `moments`, or else may have any."""
+    """`seconds` and `periods` are its usual length with the recovery. It needs one of its `moments`, or else may have any."""
 
     name: str
     happen: Callable[[Trial, random.Random], None]
     seconds: int
     moments: tuple[str, ...] = ()
+    periods: int = 0
 
 
 EVENTS = {
@@ -178,16 +191,28 @@ EVENTS = {
         Event("slow", slow, 20),
         Event("drop-idle", drop_idle, 20),
         Event("password", password, 40),
-        Event("quiet", quiet, 45, ("any",)),
+        Event("quiet", quiet, 15, ("any",), periods=1),
+        Event("job-fails", job_fails, 0, ("any",), periods=2),
     )
 }
 
 
-def plan(chosen: list[tuple[Event, str]], chance: random.Random) -> Iterator[tuple[Event, str]]:
-    """Returns the chosen events in their order, or else all in a random one. Half of all are aimed at the long job."""
-    events = chosen or [(event, "") for event in chance.sample(list(EVENTS.values()), len(EVENTS))]
-    free = [event.name for event in EVENTS.values() if not event.moments]
-    always_aimed = sum(set(event.moments) <= set(AIMED) for event in EVENTS.values() if event.moments)
-    aimed = chance.sample(free, len(EVENTS) // 2 - always_aimed)
-    for event, moment in events:
+def events_of(host: Host) -> list[Event]:
+    return [event for event in EVENTS.values() if host.check_seconds or event.happen is not job_fails]
+
+
+def plan(host: Host, chosen: list[tuple[Event, str]], chance: random.Random) -> Iterator[tuple[Event, str]]:
+    """Returns the chosen events in their order, or else all in a random one.
+
+    Half of all are aimed at the long job, and all for a host that does nothing else. A host that notifies begins with the
+    events that test this, so that no time limit cuts them off.
+    """
+    possible = events_of(host)
+    shuffled = [] if chosen else chance.sample(possible, len(possible))
+    if host.check_seconds:
+        shuffled.sort(key=lambda event: (event.happen is not job_fails, event.happen is not quiet))
+    free = [event.name for event in possible if not event.moments]
+    always_aimed = sum(set(event.moments) <= set(AIMED) for event in possible if event.moments)
+    aimed = chance.sample(free, len(possible) // 2 - always_aimed) if host.requests else free
+    for event, moment in [each for each in chosen if each[0] in possible] + [(event, "") for event in shuffled]:
         yield event, moment or chance.choice(event.moments or (AIMED if event.name in aimed else ("any",)))

@@ -57,6 +57,10 @@ class Facts:
         period = self.host.period_seconds
         return list(range(int(self.host.scheduled_before(self.record.begin)) + period, int(self.record.end) - period + 1, period))
 
+    def during(self, event: str, time: float, since: float = NEVER) -> bool:
+        """Returns whether an event was under way at a time, or since an earlier one."""
+        return touches(of(event, self.spans("event")), min(since, time), time)
+
     def at(self, time: float) -> str:
         """Describes a moment for the reader of a verdict."""
         events = [span.subject for span in self.spans("event") if span.begin <= time]

@@ -45,6 +45,7 @@ class Host:
     ready_path: str = ""
     term_all: bool = False
     tick_seconds: float = 0
+    check_seconds: float = 0
     warning_pattern: str = ""
     foreign_pattern: str = "(?!)"
     login: str = ""

@@ -1,4 +1,4 @@
-"""The seven rules. Each returns its violations. All limits count fair time: see machine.py."""
+"""The rules. Each returns its violations. All limits count fair time: see machine.py."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 
 from facts import RECOVERY_SECONDS, Facts, of, recovery, touches
+from notifications import one_for_each_change
 from record import NEVER, Line, Span, Work
 
 # A call up to this long before a scheduled time belongs to it: see docs/reference/job-schedules.md.
@@ -186,7 +187,8 @@ def causes_are_logged(facts: Facts) -> Iterator[str]:
     for scheduled in facts.scheduled_times():
         end = facts.clock.after(scheduled + host.period_seconds, LATE_SECONDS)
         begun = any(scheduled - EARLY_SECONDS <= job.begin < scheduled + host.period_seconds for job in facts.jobs)
-        if not begun and end < record.end and not touches(facts.starved, scheduled, end):
+        awake = any(life.started < scheduled and scheduled + LATE_SECONDS < life.stopped for life in record.lives)
+        if awake and not begun and end < record.end and not touches(facts.starved, scheduled, end):
             texts = [line.text for line in record.lines if line.source in facts.lives and scheduled <= line.time <= end]
             if not any(re.search(cause, text) for text in texts):
                 yield f"the job scheduled {facts.at(scheduled)} did not start, and no log says why"
@@ -206,6 +208,9 @@ def quiet_is_silent(facts: Facts) -> Iterator[str]:
             if quiet.overlaps(line.time, line.time) and is_warning(facts, line):
                 if not touches(starved, line.time, line.time):
                     yield f"{facts.at(line.time)}, {line.source} logged: {line.text[:300]}"
+        for sent in record.notifications:
+            if quiet.overlaps(sent.time, sent.time) and not touches(starved, sent.time - 2 * host.period_seconds, sent.time):
+                yield f"{facts.at(sent.time)}, {sent.instance} reported {sent.subject} as {sent.state}"
         for check in record.checks:
             # The alert for a disturbed run lasts until the next one.
             if check.status != 0 and quiet.overlaps(check.begin, check.begin):
@@ -221,4 +226,5 @@ RULES: dict[str, Callable[[Facts], Iterator[str]]] = {
     "5. an instance without running work stops within 2 s": stops_in_time,
     "6. the log names the cause of each lost lock and failed start": causes_are_logged,
     "7. a quiet period has no warning and no alert": quiet_is_silent,
+    "8. each change has one notification": one_for_each_change,
 }

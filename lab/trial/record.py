@@ -82,6 +82,20 @@ class Tick:
 
 
 @dataclass
+class Notification:
+    """One line of a message from `claviger once check --on-change`."""
+
+    instance: str
+    time: float
+    subject: str
+    state: str
+
+    @property
+    def is_trouble(self) -> bool:
+        return self.state not in ("ok", "running")
+
+
+@dataclass
 class Write:
     """A row that the fence has let through."""
 
@@ -129,6 +143,7 @@ class Record:
     answers: list[Answer] = field(default_factory=list)
     works: list[Work] = field(default_factory=list)
     ticks: list[Tick] = field(default_factory=list)
+    notifications: list[Notification] = field(default_factory=list)
     writes: list[Write] = field(default_factory=list)
     lines: list[Line] = field(default_factory=list)
     checks: list[Check] = field(default_factory=list)
@@ -140,6 +155,9 @@ class Record:
         time = float(when)
         if what == "tick":
             self.ticks.append(Tick(instance, time))
+            return
+        if what == "notified":
+            self.notifications.append(Notification(instance, time, *rest))
             return
         lock, token, key = rest[0], int(rest[1]), " ".join(rest[2:])
         if what == "begin":
@@ -161,5 +179,5 @@ class Record:
         fields: dict[str, Any] = json.loads((folder / "record.json").read_text())
         for name, hint in get_type_hints(Record).items():
             for kind in get_args(hint):
-                fields[name] = [kind(**entry) for entry in fields[name]]
+                fields[name] = [kind(**entry) for entry in fields.get(name, [])]
         return Record(**fields)

@@ -28,7 +28,7 @@ class Trial:
     """Starts everything, and registers its end with `cleanup`."""
 
     def __init__(self, host: Host, build: Path, store: str, tools: Tools, folder: Path, cleanup: contextlib.ExitStack) -> None:
-        self.host, self._build, self._folder, self._cleanup = host, build, folder, cleanup
+        self.host, self._build, self.folder, self._cleanup = host, build, folder, cleanup
         self.record = Record(host.name)
         self.clock = Clock(self.record.delays)
         self.instances: list[Instance] = []
@@ -59,8 +59,8 @@ class Trial:
         if not program.exists():
             return {}
         variables = {"SERVICE_PORT": str(free_port())}
-        with (self._folder / "service.log").open("wb") as log:
-            environment = {**os.environ, **variables, "BUILD": str(self._build), "FOLDER": str(self._folder)}
+        with (self.folder / "service.log").open("wb") as log:
+            environment = {**os.environ, **variables, "BUILD": str(self._build), "FOLDER": str(self.folder)}
             service = subprocess.Popen([program], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         self._cleanup.callback(service.wait)
         self._cleanup.callback(service.kill)
@@ -93,18 +93,18 @@ class Trial:
             instance.kill()
         self._observer.close()
         self.record.writes = self._database.writes()
-        self.record.save(self._folder)
+        self.record.save(self.folder)
         return self.record
 
     def launch(self, wrong_password: bool = False) -> Instance:
         name = f"{self.host.name}-{len(self.record.lives) + 1}"
-        paths = {"BUILD": self._build, "DIST": self.store.tools.distribution, "FOLDER": self._folder, "LEDGER": self._folder / "ledger"}
+        paths = {"BUILD": self._build, "DIST": self.store.tools.distribution, "FOLDER": self.folder, "LEDGER": self.folder / "ledger"}
         variables = {**self.store.variables(wrong_password), **self._service, **{name: str(path) for name, path in paths.items()}}
-        instance = Instance(self.host, name, variables, self._folder / f"{name}.log")
+        instance = Instance(self.host, name, variables, self.folder / f"{name}.log")
         self._cleanup.callback(instance.kill)
         instance.life.wrong_password = wrong_password
         self.record.lives.append(instance.life)
-        self._observer.follow_log(name, self._folder / f"{name}.log")
+        self._observer.follow_log(name, self.folder / f"{name}.log")
         return instance
 
     def fill(self) -> None:
