@@ -1,8 +1,8 @@
 // Run-once jobs: the list with the last runs of each job, the runs of one job, and the warning of the overview.
-import {Example, Name, Nothing, Pager, Table, Top, parameter, url} from './parts.js';
+import {Command, Example, Name, Nothing, Pager, Table, Top, parameter, url} from './parts.js';
 import {html} from './preact.js';
 import {now, state, toLock} from './state.js';
-import {command, count, many, shown, span, stamp, whole} from './text.js';
+import {command, count, many, quote, shown, span, stamp, whole} from './text.js';
 
 const SHOWN_TROUBLED = 5;
 const PERIODS = ['hour', 'day', 'week', 'month'];
@@ -10,6 +10,9 @@ const BARS = {succeeded: 'succeeded', retried: 'needed several attempts', failed
 
 const JobLink = ({name}) => html`<${Name} text=${name} href=${'#/job/' + encodeURIComponent(name)} />`;
 const style = word => ['overdue', 'failed', 'abandoned', 'missed'].includes(word) ? 'bad' : undefined;
+
+const isMuted = job => job.muted_until_millis != null;
+const alarm = job => isMuted(job) ? 'dim' : style(job.state);
 
 /** Any client can write a record, also with a time that no calendar has. */
 const when = millis => new Date(millis).toJSON() ? stamp(millis, now()).replace(/^(\d\d:\d\d):00$/, '$1') : '';
@@ -20,9 +23,12 @@ const outcome = run => run.state + (run.exit_status > 0 ? ` (${run.exit_status})
 
 function condition({state: word, last_run: run, overdue_since_millis: since}) {
   if (word === 'overdue') return run.state === 'running' ? 'overdue, still running' : `overdue for ${whole(now() - since)}`;
-  if (word === 'failed') return run.state === 'running' ? 'failed, running again' : `failed, ${many(run.attempts, 'attempt')}`;
+  if (word === 'failed' && run.state === 'running') return 'failed, running again';
+  if (word === 'failed') return run.attempts && run.state !== 'succeeded' ? `failed, ${many(run.attempts, 'attempt')}` : 'failed to start';
   return word === 'running' && run.attempts > 1 ? `running, attempt ${count(run.attempts)}` : word;
 }
+
+const lastSuccess = job => job.last_success_millis == null ? 'never' : when(job.last_success_millis);
 
 function due(job) {
   if (job.state === 'overdue') return 'was due ' + when(job.overdue_since_millis);
@@ -48,11 +54,12 @@ const Legend = () => html`<p class="legend">${Object.entries(BARS).map(([name, w
 
 const JobRow = ({job}) => html`<tr data-row>
   <td><${JobLink} name=${job.name} /><div class="under"><${Bars} runs=${job.runs} /></div></td>
-  <td class=${style(job.state)}>${condition(job)}<div class="under one">${due(job)}</div></td>
+  <td class=${alarm(job)} title=${job.failure}>${isMuted(job) ? 'muted' : condition(job)}<div class="under one">${due(job)}</div></td>
   <td class="w1 gauge"><${Bars} runs=${job.runs} /></td><td class="num w2">${took(job.last_run)}</td>
-  <td class="w2" title=${job.last_run.host}>${shown(job.last_run.host)}</td><td class="dim w1">${due(job)}</td></tr>`;
+  <td class="w2" title=${[job.schedule, job.zone].filter(Boolean).join(' in ')}><code>${shown(job.schedule ?? '')}</code></td>
+  <td class="w2">${lastSuccess(job)}</td><td class="dim w1">${due(job)}</td></tr>`;
 
-const Counts = ({data}) => html`<span class="end dim">${['overdue', 'failed', 'running', 'ok'].filter(word => data[word])
+const Counts = ({data}) => html`<span class="end dim">${['overdue', 'failed', 'running', 'ok', 'muted'].filter(word => data[word])
   .map((word, i) => html`${i > 0 && ' · '}<span class=${style(word)}>${count(data[word])} ${word}</span>`)}</span>`;
 
 const Incomplete = () => !state.data.complete && html`<span class="wait">Too many runs to read them all.</span>`;
@@ -72,8 +79,9 @@ export const jobs = {
             <p class="dim">Such a job succeeds once for each key or period, however many hosts start it.</p>
             <${Example} text=${`claviger run${url()} --once-per day hello -- date`} /></div>`}`;
     }
-    return html`${top}<${Table} name="jobs" columns=${[[''], ['', 176], ['w1', 291], ['w2', 96], ['w2', '14%'], ['w1', 176]]}
-        head=${[['', 'Job'], ['', 'State'], ['w1', 'Last 30 runs'], ['num w2', 'Duration'], ['w2', 'Host'], ['w1', 'Due (UTC)']]}>
+    return html`${top}<${Table} name="jobs" columns=${[[''], ['', 176], ['w1', 291], ['w2', 88], ['w2', 128], ['w2', 120], ['w1', 168]]}
+        head=${[['', 'Job'], ['', 'State'], ['w1', 'Last 30 runs'], ['num w2', 'Duration'], ['w2', 'Schedule'], ['w2', 'Last success'],
+          ['w1', 'Due (UTC)']]}>
       <tbody>${data.jobs.map(job => html`<${JobRow} key=${job.name} job=${job} />`)}</tbody><//>
       <${Pager} found=${data.found} /><${Legend} />`;
   },
@@ -90,12 +98,50 @@ const RunRow = ({run}) => html`<tr>
 
 function Facts({job}) {
   const facts = [
-    ['Schedule', job.schedule && html`<code>${shown(job.schedule)}</code>`],
+    ['Schedule', job.schedule && job.schedule.split('; ').map(line => html`<div class="one" title=${line}><code>${shown(line)}</code></div>`)],
     ['Time zone', job.zone && shown(job.zone)],
-    ['Last success (UTC)', job.last_success_millis == null ? 'none' : when(job.last_success_millis)],
+    ['Tolerance', job.tolerance_seconds > 0 && span(job.tolerance_seconds * 1000)],
+    ['Last success (UTC)', lastSuccess(job)],
     ['Due (UTC)', due(job)],
+    ['Muted until (UTC)', isMuted(job) && when(job.muted_until_millis)],
   ];
   return html`<dl class="facts">${facts.map(([term, value]) => value && html`<dt>${term}</dt><dd class="one">${value}</dd>`)}</dl>`;
+}
+
+function Why({job}) {
+  const {failure, idle_starts: idle} = job;
+  return html`<p class="why"><span class=${alarm(job)}>This job ${job.state === 'failed' ? 'has' : 'is'} ${condition(job)}.</span>
+    ${isMuted(job) && ' It is muted, so it raises no alert.'}
+    ${failure && html`${' '}${shown(failure[0].toUpperCase() + failure.slice(1))}.`}
+    ${idle && html`${' '}${many(idle.count, 'start')} did nothing, the last at ${when(idle.last_millis)} UTC on ${shown(idle.host)}.
+      ${' '}Does its scheduler have another schedule or zone?`}</p>`;
+}
+
+/** Returns whether a text can be one word in the middle of a command. */
+const isWord = text => !/^-|\0|\n$/.test(text);
+
+/** Spring's schedules have six fields, and other libraries record none. */
+const isOfCommandLine = schedule => PERIODS.includes(schedule) || schedule.split('; ').every(line => /^(@\w+|\S+( \S+){4})$/.test(line));
+
+/** Returns a sentence, and a command that repeats the job. The record does not have the job's own command. */
+function repetition({name, schedule, zone, last_run: run}) {
+  if (![name, schedule ?? '', zone ?? '', run.key].every(isWord)) return [];
+  if (schedule != null && !isOfCommandLine(schedule)) {
+    return run.attempts ? ['Let its program repeat the last run:', `claviger once forget${url()} ${quote(name)} ${quote(run.key)}`] : [];
+  }
+  const once = schedule == null ? `--once ${quote(run.key)}` : `--once-per ${quote(schedule)}`;
+  return ['Repeat it, with its own COMMAND:',
+    `${zone ? `TZ=${quote(zone)} ` : ''}claviger run${url()} --again ${once} ${quote(name)} -- COMMAND`];
+}
+
+function Commands({job}) {
+  const mute = time => command(`claviger once mute${url()} --for ${time}`, job.name);
+  const commands = [
+    repetition(job),
+    isMuted(job) ? ['End the mute:', mute('0')] : job.schedule == null ? [] : ['Mute it during a pause:', mute('2d')],
+    ['Retire it, and delete its runs:', command(`claviger once forget${url()} --all`, job.name)],
+  ];
+  return commands.map(([purpose, text]) => text && html`<p class="dim">${purpose}</p><${Command} text=${text} />`);
 }
 
 export const job = {
@@ -107,12 +153,12 @@ export const job = {
     const found = state.data.jobs.find(each => each.name === name);
     const top = html`<a class="crumb" href="#/jobs">Jobs</a><div class="top"><h1 class="name">${shown(name)}</h1><${Incomplete} /></div>`;
     if (!found) return html`${top}<p class="why">No run is recorded under this name.</p>`;
-    return html`${top}<p class="why"><span class=${style(found.state)}>This job ${found.state === 'failed' ? 'has' : 'is'} ${condition(found)}.</span></p>
+    return html`${top}<${Why} job=${found} />
       <div class="split"><div><${Table} columns=${[[''], ['w1', '24%'], ['', 112], ['w1', '18%'], ['w1', 88], ['', 88]]}
           head=${[['', 'Started (UTC)'], ['w1', 'Key'], ['', 'State'], ['w1', 'Host'], ['num w1', 'Attempts'], ['num', 'Duration']]}>
         <tbody>${found.runs.map(run => html`<${RunRow} run=${run} />`)}</tbody><//></div>
       <aside class="runs"><${Bars} runs=${found.runs} /><${Legend} /><${Facts} job=${found} />
-        <a class="more" href=${toLock(name)}>The lock and its history</a></aside></div>`;
+        <a class="more" href=${toLock(name)}>The lock and its history</a><${Commands} job=${found} /></aside></div>`;
   },
 };
 

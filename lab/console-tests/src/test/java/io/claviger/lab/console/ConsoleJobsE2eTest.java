@@ -10,6 +10,7 @@ import io.claviger.LockClient;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
+import io.claviger.once.JobRuns;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import java.time.Duration;
@@ -76,7 +77,13 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertThat(rows.nth(2).locator(".gauge .bars")).hasAttribute("aria-label", "27 succeeded, 1 failed, 2 missed");
         Locator bars = rows.nth(2).locator(".gauge .bar");
         assertThat(bars.nth(3).boundingBox().height).isGreaterThan(bars.nth(0).boundingBox().height);
+        assertShows(rows.nth(0), "0 " + today.atOffset(ZoneOffset.UTC).getHour() + " * * *");
         shootAll("jobs-states");
+        visit("job/invoice");
+        assertShows(main(), "3 attempts failed; the last one on web1, with status 1.");
+        assertShows(page.locator("aside .cmd").first(), "--again --once-per '0 ");
+        shootAll("jobs-failed");
+        visit("jobs");
 
         rows.nth(0).locator("td").nth(1).click();
         assertShows(main(), "This job is overdue");
@@ -87,6 +94,38 @@ class ConsoleJobsE2eTest extends BrowserTest {
         assertShows(main(), "This job is ok");
         page.keyboard().press("Escape");
         assertShows(main(), "1 failed · 1 running · 4 ok");
+    }
+
+    @Test
+    void O15_aJobSaysWhyItHasFailed_andHasItsCommands_quotedForAShell() {
+        LockClient client = client("cron", "web1");
+        String name = "it's <b>$(date)</b>";
+        Occurrence day = Occurrence.at(day(0), day(-1));
+        String start = "format=1&key=k&host=<img src=x>&error=<b>not found</b>&status=127&zone=Europe/Berlin"
+                + "&schedule=30 8 * * 1-5; 0 10 * * 6,0&started_ms=" + day.start().toEpochMilli()
+                + "&scheduled_ms=" + day.start().toEpochMilli() + "&next_ms=" + day.next().toEpochMilli()
+                + "&due_ms=" + day.due().toEpochMilli();
+        client.keyValues().put(DerivedNames.onceStart(name), Value.text(start), PutOptions.timeToLive(day.retention()));
+
+        visit("jobs");
+        assertShows(page.locator("tbody tr"), "failed to start");
+        page.locator("tbody a").click();
+        assertShows(main(), "The command could not start on <img src=x>: <b>not found</b> (127).");
+        assertThat(page.locator("img, b")).hasCount(0);
+        String url = " --url 127.0.0.1:" + port("text");
+        String quoted = " 'it'\\''s <b>$(date)</b>'";
+        assertThat(page.locator("aside .cmd code")).hasText(new String[] {
+            "TZ=Europe/Berlin claviger run" + url + " --again --once-per '30 8 * * 1-5; 0 10 * * 6,0'" + quoted + " -- COMMAND",
+            "claviger once mute" + url + " --for 2d" + quoted,
+            "claviger once forget" + url + " --all" + quoted
+        });
+        shootAll("jobs-not-started");
+
+        JobRuns.of(client).mute(name, Duration.ofDays(2), Instant.now());
+        assertShows(main(), "It is muted");
+        assertShows(page.locator("aside .cmd").nth(1), "--for 0");
+        visit("jobs");
+        assertShows(main(), "1 muted");
     }
 
     private void shootAll(String name) {
