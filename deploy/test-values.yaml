@@ -31,6 +31,7 @@ securityContext: {readOnlyRootFilesystem: false}
 openShift: true
 serviceAccount: {create: true, name: locks, annotations: {role: locks}, automount: true}
 service: {type: NodePort, annotations: {internal: "true"}}
+prometheusRule: {enabled: true, labels: {release: prometheus}}
 serviceMonitor:
   enabled: true
   labels: {release: prometheus}

@@ -73,6 +73,7 @@ class ContainerTest(HelmCase):
         server = self.start([*enter, *IMAGE["Entrypoint"], *IMAGE["Cmd"], "--insecure"])
         until_true(lambda: self.run_here(*health).returncode == 0)
         self.assertEqual(self.output(*enter, "claviger", "run", "--url", "127.0.0.2", "job", "--", "id", "-u"), "999\n")
+        self.assertIn("ClavigerJobOverdue", self.output(*enter, "cat", "/usr/share/claviger/prometheus-alerts.yaml"))
         self.stop(server)
 
     def install(self, values):

@@ -65,7 +65,7 @@ class ValuesTest(HelmCase):
             return {key: value for key, value in values.items() if key != name}
 
         fewer = {name: without(ALL_VALUES, name) for name in ALL_VALUES}
-        for group in ["service", "serviceAccount", "serviceMonitor", "image"]:
+        for group in ["service", "serviceAccount", "serviceMonitor", "prometheusRule", "image"]:
             fewer |= {f"{group}.{name}": ALL_VALUES | {group: without(ALL_VALUES[group], name)} for name in ALL_VALUES[group]}
         whole = self.render_file(ALL_VALUES).stdout
         self.assertEqual([name for name, values in fewer.items() if self.render_file(values).stdout == whole], [])
@@ -171,6 +171,11 @@ class ValuesTest(HelmCase):
         self.chart = shutil.copytree(CHART, self.folder / "chart")
         (self.chart / "values.yaml").write_bytes(subprocess.check_output(["git", "show", "d9fb36b6:deploy/helm/values.yaml"], cwd=ROOT))
         self.assertEqual(self.objects({"image": "locks:1"}), expected)
+
+    def test_the_chart_has_the_alert_rules(self):
+        rules = yaml.safe_load((ROOT / "deploy/monitoring/prometheus-alerts.yaml").read_bytes())
+        remedy = "run: cp deploy/monitoring/prometheus-alerts.yaml deploy/helm/files"
+        self.assertEqual(self.objects(ALL_VALUES)["PrometheusRule/claviger"]["spec"], rules, remedy)
 
     def test_it_works_as_a_subchart(self):
         self.chart = self.folder / "shop"

@@ -81,7 +81,10 @@ service:
   type: ClusterIP
   annotations: {}
 
-# For the Prometheus Operator.
+# Both are for the Prometheus Operator.
+prometheusRule:
+  enabled: false
+  labels: {}
 serviceMonitor:
   enabled: false
   labels: {}

@@ -10,6 +10,7 @@
   </union>
 
   <fileset id="sources" dir="src" includes="dist/**,build/**"/>
+  <fileset id="monitoring" dir="${rootFolder}/deploy/monitoring" includes="prometheus-alerts.yaml,grafana-dashboard.json"/>
   <fileset id="outputs" dir="${distribution}" excludes=".built,lib/commit,lib/*.jsa*,lib/*.aot*/**,lib/linked/**"
            erroronmissingdir="false"/>
 
@@ -30,6 +31,7 @@
     <concat destfile="${project.build.directory}/inputs" binary="true">
       <resources refid="jars"/>
       <fileset refid="sources"/>
+      <fileset refid="monitoring"/>
       <file file="${rootFolder}/LICENSE"/>
     </concat>
     <checksum file="${project.build.directory}/inputs" algorithm="SHA-256" property="checksum"/>
@@ -70,7 +72,9 @@
     <symlink link="${distribution}/bin/lynk" resource="claviger"/>
     <symlink link="${distribution}/bin/ldlm-server" resource="claviger"/>
     <symlink link="${distribution}/bin/ldlm-lock" resource="claviger"/>
-    <mkdir dir="${distribution}/share"/>
+    <copy todir="${distribution}/share/claviger">
+      <fileset refid="monitoring"/>
+    </copy>
     <exec executable="${distribution}/bin/claviger" output="${completion}" logError="true" failonerror="true">
       <env key="JAVA_HOME" value="${java.home}"/>
       <arg value="completion"/>

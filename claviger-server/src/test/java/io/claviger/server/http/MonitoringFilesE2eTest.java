@@ -112,11 +112,12 @@ class MonitoringFilesE2eTest {
     void prometheusAcceptsTheScrapeConfigurationOfTheManual(@TempDir Path files) throws Exception {
         Files.writeString(files.resolve("prometheus.yml"), scrapeConfiguration());
         Files.writeString(files.resolve("password"), "secret");
+        Files.copy(FOLDER.resolve("prometheus-alerts.yaml"), files.resolve("prometheus-alerts.yaml"));
         assertPromtoolSucceeds(files, "check", "config", "prometheus.yml");
     }
 
     private static String scrapeConfiguration() throws IOException {
-        return find(Files.readString(MANUAL), "(?s)```yaml\n(scrape_configs:.*?)```");
+        return find(Files.readString(MANUAL), "(?s)```yaml\n(rule_files:.*?)```");
     }
 
     private static String setting(String yaml, String key) {
