@@ -63,8 +63,15 @@ groups:
         expr: claviger_full{resource!="share"} > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is full: {{ $labels.resource }}"
+          summary: "{{ $labels.instance }}: {{ $labels.resource }} full"
           description: New requests are refused. Holders can renew and release. `claviger status` names the remedy.
+
+      - alert: ClavigerDiskFull
+        expr: claviger_node_disk_full > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.node }}: disk full"
+          description: Free some space there. While the nodes with space are no majority, the cluster refuses new locks and records.
 
       - alert: ClavigerShareFull
         expr: claviger_full{resource="share"} > 0

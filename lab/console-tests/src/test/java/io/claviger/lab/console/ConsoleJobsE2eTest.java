@@ -102,8 +102,10 @@ class ConsoleJobsE2eTest extends BrowserTest {
         String name = "it's <b>$(date)</b>";
         Occurrence day = Occurrence.at(day(0), day(-1));
         String start = "format=1&key=k&host=<img src=x>&error=<b>not found</b>&status=127&zone=Europe/Berlin"
-                + "&schedule=30 8 * * 1-5; 0 10 * * 6,0&started_ms=" + day.start().toEpochMilli()
-                + "&scheduled_ms=" + day.start().toEpochMilli() + "&next_ms=" + day.next().toEpochMilli()
+                + "&schedule=30 8 * * 1-5; 0 10 * * 6,0&started_ms="
+                + day.start().toEpochMilli()
+                + "&scheduled_ms=" + day.start().toEpochMilli() + "&next_ms="
+                + day.next().toEpochMilli()
                 + "&due_ms=" + day.due().toEpochMilli();
         client.keyValues().put(DerivedNames.onceStart(name), Value.text(start), PutOptions.timeToLive(day.retention()));
 
@@ -115,7 +117,8 @@ class ConsoleJobsE2eTest extends BrowserTest {
         String url = " --url 127.0.0.1:" + port("text");
         String quoted = " 'it'\\''s <b>$(date)</b>'";
         assertThat(page.locator("aside .cmd code")).hasText(new String[] {
-            "TZ=Europe/Berlin claviger run" + url + " --again --once-per '30 8 * * 1-5; 0 10 * * 6,0'" + quoted + " -- COMMAND",
+            "TZ=Europe/Berlin claviger run" + url + " --again --once-per '30 8 * * 1-5; 0 10 * * 6,0'" + quoted
+                    + " -- COMMAND",
             "claviger once mute" + url + " --for 2d" + quoted,
             "claviger once forget" + url + " --all" + quoted
         });
