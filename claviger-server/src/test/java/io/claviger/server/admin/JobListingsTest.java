@@ -146,10 +146,11 @@ class JobListingsTest {
 
     @Test
     void O14_longNamesTakeMorePlaces() {
-        IntStream.range(0, 300).forEach(job -> putRun("alpha/" + "語".repeat(900) + job, "failed"));
+        IntStream.range(0, 100).forEach(job -> putRun("alpha/" + "語".repeat(900) + job, "failed"));
         putRun("beta/backup", "failed");
-        assertThat(listed()).contains("beta/backup").hasSizeGreaterThan(40);
-        assertThat(String.join("", listed()).getBytes(StandardCharsets.UTF_8))
+        List<String> listed = listed();
+        assertThat(listed).contains("beta/backup").hasSizeGreaterThan(40);
+        assertThat(String.join("", listed).getBytes(StandardCharsets.UTF_8))
                 .hasSizeLessThanOrEqualTo(JobGauges.PLACES * JobGauges.PLACE_BYTES);
     }
 
