@@ -210,7 +210,9 @@
                 <exclude>io/claviger/once/JobGauges.java</exclude>
                 <exclude>io/claviger/once/JobHistory.java</exclude>
                 <exclude>io/claviger/once/JobMetric.java</exclude>
+                <exclude>io/claviger/once/JobStart.java</exclude>
                 <exclude>io/claviger/once/JobSurvey.java</exclude>
+                <exclude>io/claviger/once/Outage.java</exclude>
                 <exclude>io/claviger/once/RunRecord.java</exclude>
                 <exclude>io/claviger/once/Timetable.java</exclude>
                 <exclude>io/claviger/spi/AddressOptions.java</exclude>

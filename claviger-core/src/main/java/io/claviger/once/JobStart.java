@@ -177,11 +177,6 @@ public final class JobStart {
         return idled(lease);
     }
 
-    /** Returns a future that completes after all writes so far. */
-    public synchronized CompletableFuture<Void> settled() {
-        return last.copy();
-    }
-
     private static String utc(Instant time) {
         String pattern = time.getEpochSecond() % 60 == 0 ? "uuuu-MM-dd HH:mm 'UTC'" : "uuuu-MM-dd HH:mm:ss 'UTC'";
         return DateTimeFormatter.ofPattern(pattern, Locale.ROOT).format(time.atOffset(ZoneOffset.UTC));
