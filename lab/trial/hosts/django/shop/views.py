@@ -62,6 +62,7 @@ def catalogue(request: HttpRequest) -> HttpResponse:
     return HttpResponse(count_pages())
 
 
+@transaction.non_atomic_requests
 def ready(request: HttpRequest) -> HttpResponse:
     """The instance is ready when its beat has sent a task, and its worker has run it."""
     return HttpResponse(status=200 if os.path.exists("ready") else 503)
