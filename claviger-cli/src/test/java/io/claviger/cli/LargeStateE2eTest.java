@@ -37,6 +37,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The properties {@code claviger.heap-mib} and {@code claviger.value-bytes} select other sizes; the latter may be 0 for locks only.
  */
 @Tag("full")
+@Timeout(value = 10, unit = TimeUnit.MINUTES)
 class LargeStateE2eTest {
     private static final int HEAP_MIB = Integer.getInteger("claviger.heap-mib", 128);
     private static final int VALUE_BYTES = Integer.getInteger("claviger.value-bytes", 64 << 10);
@@ -134,7 +136,8 @@ class LargeStateE2eTest {
     private void until(String what, Callable<Boolean> condition) throws Exception {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
         while (!condition.call()) {
-            assertThat(nodes.values()).as(what).allMatch(Program::isAlive);
+            assertThat(nodes.values()).as("%s: %s", what, nodes).allMatch(Program::isAlive);
+            assertThat(nodes.toString()).as(what).doesNotContain("has no room");
             assertThat(System.nanoTime() - end).as("%s: %s", what, nodes).isNegative();
             Thread.sleep(50);
         }

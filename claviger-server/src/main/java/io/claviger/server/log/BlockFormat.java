@@ -94,7 +94,7 @@ final class BlockFormat {
     @Nullable
     Block decode(byte[] segment, int at) {
         int end = endOfBlock(segment, at);
-        if (end == at) {
+        if (end == at || end > segment.length) {
             return null;
         }
         byte[] bytes = plain(segment, at, end);
@@ -123,6 +123,11 @@ final class BlockFormat {
         ByteBuffer header = ByteBuffer.wrap(sector);
         boolean intact = header.getInt(HEADER_CHECKSUM_AT) == checksum(sector, 0, HEADER_CHECKSUM_AT);
         return intact ? at + sectorBytes(HEADER + header.getInt()) : at;
+    }
+
+    /** Returns the index of the first entry of the block that begins with this sector, whose header is intact. */
+    long firstIndexOf(byte[] sector) {
+        return ByteBuffer.wrap(plain(sector, 0, SECTOR)).getLong(Integer.BYTES);
     }
 
     private byte[] plain(byte[] segment, int from, int to) {

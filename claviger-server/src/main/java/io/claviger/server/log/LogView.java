@@ -23,6 +23,7 @@ public final class LogView {
 
     private final Path directory;
     private final OpenFiles files;
+    private final Segments segments;
 
     /** Reads a log. It is repeated if the server has disturbed it. */
     @FunctionalInterface
@@ -30,9 +31,10 @@ public final class LogView {
         T read(LogView log) throws IOException;
     }
 
-    private LogView(Path directory, OpenFiles files) {
+    private LogView(Path directory, OpenFiles files) throws IOException {
         this.directory = directory;
         this.files = files;
+        this.segments = new Segments(files, directory.resolve(FileLog.LOG), FileLog.SEGMENT_BYTES);
     }
 
     /** Reads the log in a directory. Changes no file. <b>Blocks.</b> */
@@ -60,9 +62,9 @@ public final class LogView {
         FileLog.read(files, directory, target);
     }
 
-    /** Returns an entry that {@link #replay} has passed on, and those after it in the same segment. */
+    /** Returns an entry that {@link #replay} has passed on, and some of those after it. */
     public List<byte[]> readFrom(long index) throws IOException {
-        return new Segments(files, directory.resolve(FileLog.LOG), FileLog.SEGMENT_BYTES).readFrom(index);
+        return segments.readFrom(index);
     }
 
     /** A disk on which the numbered files of some directories stay as they were, except that they may grow. */

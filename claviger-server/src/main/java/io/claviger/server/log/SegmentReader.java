@@ -40,18 +40,24 @@ final class SegmentReader {
     }
 
     static SegmentReader read(Disk disk, Path file, int segmentBytes) throws IOException {
-        byte[] bytes = new byte[segmentBytes];
         try (SeekableByteChannel in = disk.open(file, StandardOpenOption.READ)) {
-            if (in.size() != segmentBytes) {
-                throw new DamagedLogException(file, in.size(), "it should have " + segmentBytes + " bytes");
-            }
-            Channels.newInputStream(in).readNBytes(bytes, 0, segmentBytes);
+            BlockFormat format = readFormat(in, file, segmentBytes);
+            byte[] bytes = new byte[segmentBytes];
+            Channels.newInputStream(in.position(0)).readNBytes(bytes, 0, segmentBytes);
+            return new SegmentReader(file, bytes, format);
         }
-        BlockFormat format = BlockFormat.withPad(Arrays.copyOf(bytes, BlockFormat.SECTOR));
+    }
+
+    /** Checks the length of a segment that was just opened, and reads its first sector. */
+    static BlockFormat readFormat(SeekableByteChannel in, Path file, int segmentBytes) throws IOException {
+        if (in.size() != segmentBytes) {
+            throw new DamagedLogException(file, in.size(), "it should have " + segmentBytes + " bytes");
+        }
+        BlockFormat format = BlockFormat.withPad(Channels.newInputStream(in).readNBytes(BlockFormat.SECTOR));
         if (format == null) {
             throw new DamagedLogException(file, 0, "the checksum of the first sector is wrong");
         }
-        return new SegmentReader(file, bytes, format);
+        return format;
     }
 
     /**
@@ -84,16 +90,6 @@ final class SegmentReader {
 
     boolean hasMoreBlocksThan(SegmentReader earlier) {
         return end > earlier.end;
-    }
-
-    /** Returns a durable entry and those after it. A server may be writing to the end of this segment now. */
-    List<byte[]> entriesFrom(long firstIndex, long index) throws DamagedLogException {
-        List<byte[]> entries = blocks.stream()
-                .flatMap(block -> block.entries().stream())
-                .skip(index - firstIndex)
-                .toList();
-        requireIntact(!entries.isEmpty(), end);
-        return entries;
     }
 
     /**

@@ -15,12 +15,14 @@ final class Segments {
     private final Path directory;
     private final int segmentBytes;
     private final NavigableSet<Long> firstIndices;
+    private final EntryReader entries;
 
     Segments(Disk disk, Path directory, int segmentBytes) throws IOException {
         this.disk = disk;
         this.directory = directory;
         this.segmentBytes = segmentBytes;
         this.firstIndices = disk.listNumbers(directory);
+        this.entries = new EntryReader(disk, segmentBytes);
     }
 
     int segmentBytes() {
@@ -47,13 +49,13 @@ final class Segments {
         return firstIndices.size() - 1;
     }
 
-    /** Returns a durable entry, and those after it in the same segment. */
+    /** Returns a durable entry, and some of those after it. */
     List<byte[]> readFrom(long index) throws IOException {
         Long first = firstIndices.floor(index);
         if (first == null) {
             throw missing(index);
         }
-        return read(first).entriesFrom(first, index);
+        return entries.readFrom(file(first), index);
     }
 
     /** Opens the newest segment for more entries, as {@link SegmentReader#openForAppend} describes. */

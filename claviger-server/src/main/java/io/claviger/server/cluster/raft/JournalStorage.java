@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * entries, others vote; all may read.
  */
 final class JournalStorage implements LogStorage {
-    /** How many segments of the journal stay in memory for the followers that catch up. */
-    private static final int READ_SEGMENTS = 2;
+    /** How many runs of records, of up to 1 MiB each, stay in memory: for followers that catch up, and for a snapshot. */
+    private static final int READ_RUNS = 3;
 
     /** A disk hangs if a write takes longer than this: 2 s. */
     private static final long HANGING_NANOS = 2_000_000_000L;
@@ -206,7 +206,7 @@ final class JournalStorage implements LogStorage {
     }
 
     private Records readFrom(long record) {
-        if (read.size() == READ_SEGMENTS) {
+        if (read.size() == READ_RUNS) {
             read.removeLast();
         }
         try {

@@ -61,7 +61,7 @@ record StoredLog(StateCopy state, LogId base, List<LogEntry> entries) {
     }
 
     /**
-     * Returns the entries of a journal. They can be longer than the state, so the list reads them on demand, one segment at a
+     * Returns the entries of a journal. They can be longer than the state, so the list reads them on demand, a few at a
      * time, and may throw an {@link UncheckedIOException}.
      */
     static List<LogEntry> entriesIn(LogView journal) throws IOException {
