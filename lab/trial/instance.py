@@ -87,20 +87,20 @@ class Instance:
             time.sleep(0.1)
         return False
 
-    def signal(self, number: signal.Signals) -> None:
-        """Sends a signal to all processes of the instance."""
+    def signal(self, number: signal.Signals, but: int = 0) -> None:
+        """Sends a signal to all processes of the instance, or to all but one."""
         for process in processes_of(self._process.pid) if self.runs else []:
             with contextlib.suppress(ProcessLookupError):
-                os.kill(process, number)
+                if process != but:
+                    os.kill(process, number)
 
     def terminate(self) -> None:
         """Stops the instance as a deployment does: TERM, and KILL after the grace period."""
         self.gets_requests = False
         self.life.terminated = time.time()
+        self._process.terminate()  # First, so that it starts no process that the list of the others would lack.
         if self._host.term_all:
-            self.signal(signal.SIGTERM)
-        else:
-            self._process.terminate()
+            self.signal(signal.SIGTERM, but=self._process.pid)
         self._watch.join(self._host.grace_seconds)
         self.kill()
 

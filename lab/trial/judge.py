@@ -187,7 +187,7 @@ def causes_are_logged(facts: Facts) -> Iterator[str]:
     for scheduled in facts.scheduled_times():
         end = facts.clock.after(scheduled + host.period_seconds, LATE_SECONDS)
         begun = any(scheduled - EARLY_SECONDS <= job.begin < scheduled + host.period_seconds for job in facts.jobs)
-        awake = any(life.started < scheduled and scheduled + LATE_SECONDS < life.stopped for life in record.lives)
+        awake = any(life.started < scheduled and facts.clock.after(scheduled, LATE_SECONDS) < life.stopped for life in record.lives)
         if awake and not begun and end < record.end and not touches(facts.starved, scheduled, end):
             texts = [line.text for line in record.lines if line.source in facts.lives and scheduled <= line.time <= end]
             if not any(re.search(cause, text) for text in texts):

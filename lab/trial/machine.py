@@ -6,6 +6,7 @@ the remaining, fair time. On an idle machine, that is the real time.
 
 from __future__ import annotations
 
+import bisect
 import math
 import os
 import subprocess
@@ -34,7 +35,8 @@ class Clock:
 
     def between(self, begin: float, end: float) -> float:
         lost = 0.0
-        for delay in reversed(self._delays):
+        for index in reversed(range(bisect.bisect(self._delays, Delay(end, end, 0)))):
+            delay = self._delays[index]
             if delay.end <= begin:
                 break
             lost += delay.lost * max(0, min(end, delay.end) - max(begin, delay.begin)) / (delay.end - delay.begin)

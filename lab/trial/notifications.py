@@ -67,6 +67,8 @@ def missing(facts: Facts) -> Iterator[str]:
         if len(seen) != 1 or not awake or touches(facts.pauses + facts.crashes + facts.starved, scheduled, end):
             continue
         status, begin = seen.pop(), scheduled + host.check_seconds
+        if status != HEALTHY and checks[-1].begin < begin:
+            continue
         if status == NO_STORE and any(outage.begin < begin and begin + CHECK_SECONDS < outage.end for outage in facts.outages):
             expected = [(STORE, life.name, True) for life in awake]
         elif status in (HEALTHY, TROUBLED) and not touches(facts.outages, begin - CHECK_SECONDS, end):

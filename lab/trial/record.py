@@ -122,7 +122,7 @@ class Check:
     state: str
 
 
-@dataclass
+@dataclass(order=True)
 class Delay:
     """A period of which the machine has withheld `lost` seconds from a process that wanted to run."""
 

@@ -18,6 +18,7 @@ class NotificationsTest(unittest.TestCase):
             self.record.note(f"{scheduled + 2} a begin nightly {scheduled}")
             self.record.note(f"{scheduled + 12} a {'failed' if scheduled == 120 else 'succeeded'} nightly {scheduled}")
             self.record.checks.append(Check(scheduled + 36, scheduled + 37, *((1, "failed") if scheduled == 120 else (0, "ok"))))
+        self.record.checks.append(Check(174, 175, 1, "failed"))
         self.notify(162, "a", "nightly failed")
         self.notify(222, "b", "nightly ok")
 
@@ -54,7 +55,7 @@ class NotificationsTest(unittest.TestCase):
         self.notify(162, "a", "(store) ok")
         self.assert_broken(8, saying="a reported (store) as unreachable, without a fault")
         self.record.spans.append(Span("outage", "", 80, 119))
-        self.record.checks[0] = Check(96, 101, 125, "no server")
+        self.record.checks[:1] = [Check(96, 101, 125, "no server"), Check(114, 119, 125, "no server")]
         self.assert_broken(8, saying="b had not reported that (store) has gone wrong")
         self.notify(107, "b", "(store) unreachable")
         self.assert_broken(8, saying="b had not reported that (store) has recovered")
