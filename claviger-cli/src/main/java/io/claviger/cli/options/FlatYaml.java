@@ -3,7 +3,7 @@ package io.claviger.cli.options;
 import io.claviger.cli.process.OneLine;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TextFiles;
-import io.claviger.internal.YamlTabs;
+import io.claviger.internal.YamlBlanks;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
@@ -69,11 +69,7 @@ final class FlatYaml {
 
     private Optional<Node> compose() {
         boolean json = file.toLowerCase(Locale.ROOT).endsWith(".json");
-        String text = json ? text().replace('\t', ' ') : YamlTabs.toSpaces(text());
-        if (text.contains(":\u00a0")) {
-            // Text that is copied from a web page has no-break spaces, which YAML does not take for blanks.
-            text = text.replaceAll("(?m)^(\uFEFF?[\\w-]+:)\u00a0", "$1 ");
-        }
+        String text = YamlBlanks.toSpaces(json ? text().replace('\t', ' ') : text());
         try {
             return new Compose(LoadSettings.builder()
                             .setLabel(file)

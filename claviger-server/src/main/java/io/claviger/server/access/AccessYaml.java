@@ -2,7 +2,7 @@ package io.claviger.server.access;
 
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TextFiles;
-import io.claviger.internal.YamlTabs;
+import io.claviger.internal.YamlBlanks;
 import io.claviger.tls.BadSecurityFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ final class AccessYaml {
         try {
             Optional<Node> root = Optional.empty();
             Iterator<Node> documents = new Compose(settings)
-                    .composeAllFromString(YamlTabs.toSpaces(text))
+                    .composeAllFromString(YamlBlanks.toSpaces(text))
                     .iterator();
             while (documents.hasNext()) {
                 Node document = documents.next();

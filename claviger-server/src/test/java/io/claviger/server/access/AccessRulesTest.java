@@ -54,6 +54,7 @@ class AccessRulesTest {
                 "---\n" + CLEAN + "---\n",
                 "# 🔑 teams\n\n" + CLEAN.replace("\n", "  # why, [not]\n\n"),
                 CLEAN.indent(3),
+                CLEAN.replace("users: ", "users:\u00a0").replace("mode\": ", "mode\":\u00a0"),
                 CLEAN.replace(": ", ":\t").replace(", ", ",\t").replace("\n", "\t# why\n\t\n"),
                 CLEAN.replace("16MiB", "16Mi"),
                 CLEAN.replace("16MiB", "16384 kib"),

@@ -3,14 +3,24 @@ package io.claviger.internal;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Replaces the tabs that separate the parts of a line. YAML allows them, but its library does not. */
-public final class YamlTabs {
+/**
+ * Replaces the blanks that separate the parts of a line, but that the YAML library refuses: tabs, and the no-break spaces in text
+ * from a web page.
+ */
+public final class YamlBlanks {
     private static final Pattern QUOTED_OR_BLANKS = Pattern.compile("\"[^\"\\n]*+\"|'[^'\\n]*+'|([ \\t]++)");
 
-    private YamlTabs() {}
+    private static final Pattern NO_BREAK_AFTER_KEY =
+            Pattern.compile("(?m)^(\uFEFF? *+(?:[\\w.-]++|\"[^\"\\n]*+\"):)\u00a0");
+
+    private YamlBlanks() {}
 
     /** Returns a text of the same length. The tabs in indentation and within values stay. */
     public static String toSpaces(String text) {
+        return withoutTabs(NO_BREAK_AFTER_KEY.matcher(text).replaceAll("$1 "));
+    }
+
+    private static String withoutTabs(String text) {
         if (text.indexOf('\t') < 0) {
             return text;
         }
