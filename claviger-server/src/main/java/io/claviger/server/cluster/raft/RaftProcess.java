@@ -28,6 +28,8 @@ final class RaftProcess {
             return;
         }
         isPrepared = true;
+        // JRaft would keep the buffers of its calls for ever: 4 MiB of heap for each follower that has once caught up.
+        System.setProperty("jraft.max_collector_size_per_thread", "0");
         ThreadPoolsFactory.registerThreadPool(GROUP, new Tasks());
         ignoreDumpSignal();
     }
