@@ -189,7 +189,14 @@ abstract class OnceContract extends MinimumTimeContract {
                 .isTrue();
         List<Optional<Duration>> left = new ArrayList<>();
         for (Entry record : store(b).entries(".claviger/once/" + name() + "/")) {
-            left.add(record.timeLeft());
+            // The first start has no record if its run was faster.
+            if (record.key().endsWith("/  ")) {
+                assertThat(record.timeLeft().orElseThrow())
+                        .as("the start")
+                        .isBetween(Duration.ofDays(400), Duration.ofDays(403));
+            } else {
+                left.add(record.timeLeft());
+            }
         }
         assertThat(left).hasSize(3);
         assertThat(left.remove(0).orElseThrow())
