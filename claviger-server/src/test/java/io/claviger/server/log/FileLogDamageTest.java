@@ -55,6 +55,28 @@ class FileLogDamageTest {
         }
     }
 
+    /** A rest of the dropped block would look like damage behind a shorter block. */
+    @Test
+    void S12_aLastBlockThatLacksAnyOfItsSectorsIsDropped_andLaterEntriesSurviveARestart() throws IOException {
+        int lastBlock = 512 * 5;
+        for (int missing = 1; missing < 1 << 3; missing++) {
+            byte[] torn = content.clone();
+            for (int sector = 0; sector < 3; sector++) {
+                if ((missing & 1 << sector) != 0) {
+                    Arrays.fill(torn, lastBlock + 512 * sector, lastBlock + 512 * (sector + 1), (byte) 0);
+                }
+            }
+            disk.replace(SEGMENT, torn);
+            SimulatedServer server = SimulatedServer.start(disk);
+            server.append("next");
+            server.run();
+
+            assertThat(SimulatedServer.start(disk).entries)
+                    .as("without the sectors %s", Integer.toBinaryString(missing))
+                    .containsExactly(confirmed.get(0), confirmed.get(1), "next!");
+        }
+    }
+
     @Test
     void S12_aMissingBlockBeforeAnotherOneIsRefused() throws IOException {
         SimulatedDisk other = new SimulatedDisk();
