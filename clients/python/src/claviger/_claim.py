@@ -59,6 +59,8 @@ class Claim(abc.ABC):
         self.epilogue: Epilogue | None = None
         self.is_reachable: Callable[[], bool] = _always
         """Returns whether the application can still release the lock."""
+        self.has_running_owner: Callable[[], bool] = _always
+        """Returns whether the thread or task that has acquired the lock has not ended."""
         self.is_released = False
         """Whether the application has done so."""
 

@@ -222,7 +222,8 @@ class Client:
 
         Watches end at once, and so do jobs that wait for their lock. Running work can still take locks and use records.
         After `timeout`, it is asked to stop as after a loss, but its lock stays taken until its block ends. A lease of
-        `acquire()` is released then, and the caller's own as soon as no other work runs. None has no limit.
+        `acquire()` is no longer renewed then, and is released if its thread or task has ended. The caller's own is
+        released as soon as no other work runs. None has no limit.
 
         It blocks until then, and for up to 5 s more if no server answers. Within running work, as in a signal handler
         or an event loop, it returns at once. A second call only waits.

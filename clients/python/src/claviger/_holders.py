@@ -38,6 +38,7 @@ class Holders:
     def add(self, claim: Claim, lease: Lease, frame: FrameType) -> None:
         me, frame = caller(), _of_the_application(frame)
         is_kept, holders, owner = weakref.ref(lease), weakref.ref(self), weakref.ref(me)
+        claim.has_running_owner = lambda: _is_running(owner())
         claim.is_reachable = lambda: is_kept() is not None or (holders() is not None and _is_running(owner()))
         self._by_caller[me] = [*self._of(me), _Holding(claim, is_kept, (id(frame), frame.f_code))]
         if frame.f_code.co_flags & _GENERATOR:

@@ -42,15 +42,16 @@ class Validity:
         self.excess: str | None = None
         """The cause of the loss, if that is the time limit or a dismissal. The grant is still held then (O10)."""
         self._dismissal: str | None = None
+        self.is_renewed = True
 
     def limit(self, seconds: float, skipped: Callable[[], float]) -> None:
         """Starts the time limit of the work."""
         end = steady() + skipped() + seconds
         self._limit, self._until_limit = seconds, lambda: end - steady() - skipped()
 
-    def dismiss(self, cause: str) -> None:
+    def dismiss(self, cause: str, *, is_renewed: bool) -> None:
         """Asks the holder to stop. That becomes a loss when the holder learns of it, for it may then cut its work short."""
-        self._dismissal = cause
+        self._dismissal, self.is_renewed = cause, is_renewed
         self.signal.set()
         if self._callbacks:
             self.notice().announce()
@@ -76,7 +77,9 @@ class Validity:
         left = seconds - since.elapsed()
         if left > 0:
             return left
-        if steady() - since.steady < seconds - _MARGIN:
+        if self._dismissal is not None and not self.is_renewed:
+            self.lose(self._dismissal)
+        elif steady() - since.steady < seconds - _MARGIN:
             self.lose("the wall clock has jumped past its ttl. The machine was suspended, or its clock was set")
         else:
             trouble = self._trouble() or "The server did not answer, this process was paused, or C code kept the GIL"

@@ -57,7 +57,7 @@ class Renewals:
         until_renewal = left - (0.98 * self._ttl - self._interval)
         pause = until_renewal if until_renewal > 0.01 else max(_RETRY_PAUSE, self._interval / 4)
         self._timer = share.workers.after(min(allowed or left, pause, _CHECK_INTERVAL), self._check)
-        if until_renewal <= 0.01 and not self._is_renewing:
+        if until_renewal <= 0.01 and self.validity.is_renewed and not self._is_renewing:
             self._is_renewing = True
             share.renewals.submit(self._renew)
         if not self._is_watching and not share.transport.lacks_files:

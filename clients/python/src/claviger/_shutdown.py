@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import functools
+import inspect
 import signal
 import sys
 from collections.abc import Iterable
@@ -106,19 +107,25 @@ class Shutdown:
             self._timer = self._share.workers.after(_REVIEW_INTERVAL, self._review)
 
     def _expire(self, members: Iterable[Member], running: list[Claim]) -> list[Member]:
-        """Asks the blocks to stop. A lease outside of all blocks may never be released, so it ends now."""
-        blocks = [each for each in running if each.in_block]
-        for claim in blocks:
+        """Asks the work to stop.
+
+        A lease outside of all blocks may never be released. It ends with its ttl, or now if its thread or task has ended.
+        """
+        owners = {each.owner for each in running if each.in_block}
+        leases = {each for each in running if each.owner not in owners}
+        work = [each for each in running if each.in_block or (each in leases and each.has_running_owner())]
+        for claim in work:
             self._share.workers.warn(
                 "the work under the lock %r still runs %g s after close(), and is asked to stop. The lock stays taken"
-                " until it has ended. To give it more time, pass timeout= to close()",
+                " until it %s. To give it more time, pass timeout= to close()",
                 claim.name,
                 self._timeout,
+                "has ended" if claim.in_block else "is released, or for its ttl",
             )
-            claim.validity.dismiss(f"{CAUSE}, and the work has outlasted the timeout of close()")
-        owners = {each.owner for each in blocks}
-        leases = self._given_up.union(each for each in running if each.owner not in owners)
-        aborted = [member for member in members if member.whole in leases]
+            cause = f"{CAUSE}, and the work has outlasted the timeout of close()"
+            claim.validity.dismiss(cause, is_renewed=claim.in_block)
+        unused = self._given_up.union(leases.difference(work))
+        aborted = [member for member in members if member.whole in unused]
         for member in aborted:
             self._share.workers.submit(functools.partial(member.abort, CAUSE))
         return aborted
@@ -137,6 +144,14 @@ def _is_in_signal_handler() -> bool:
     handlers = [signal.getsignal(number) for number in signal.valid_signals()]
     codes = {getattr(getattr(each, "func", each), "__code__", None) for each in handlers}
     frame: FrameType | None = sys._getframe()
-    while frame is not None and frame.f_code not in codes:
+    while frame is not None and frame.f_code not in codes and not _has_got_its_caller(frame):
         frame = frame.f_back
     return frame is not None
+
+
+def _has_got_its_caller(frame: FrameType) -> bool:
+    """A handler gets the frame that it interrupts. That also shows one that is an object, or has uninstalled itself."""
+    names, rest, _, values = inspect.getargvalues(frame)
+    more = values.get(rest or "")
+    arguments = [*map(values.get, names), *(more if type(more) is tuple else ())]
+    return frame.f_back is not None and any(each is frame.f_back for each in arguments)

@@ -130,8 +130,9 @@ def test_after_the_timeout_only_work_that_has_heard_the_request_to_stop_fails(cl
         assert other.once(name, "v1").run(lambda _: None).ran == looks
 
 
-def test_after_the_timeout_a_lease_without_a_block_is_released(client, server, name, threads):
+def test_after_the_timeout_the_lease_of_a_thread_that_has_ended_is_released(client, server, name, threads):
     lease = threads.submit(client.lock(name).acquire).result(LIMIT)
+    threads.shutdown()
     client.close(timeout=0)
     assert lease.lost and server.is_free(name)
 
@@ -159,3 +160,28 @@ def test_the_tasks_of_a_loop_finish(client, server, name, awaits):
 
     began = []
     assert asyncio.run(main()) == "done"
+
+
+def test_a_handler_that_uninstalls_itself_leaves_the_interrupted_work_its_lease(server, client, name):
+    before = signal.signal(signal.SIGUSR1, lambda *_: (signal.signal(signal.SIGUSR1, before), client.close(LIMIT)))
+    lease = client.lock(name).acquire()
+    signal.raise_signal(signal.SIGUSR1)
+    assert not server.is_free(name)
+    lease.release()
+
+
+def test_a_lease_whose_thread_still_works_outlasts_the_timeout(server, client, name, threads):
+    lease = client.lock(name, ttl=10 * LIMIT).acquire()
+    threads.submit(client.close, 0).result(LIMIT)
+    assert not server.is_free(name)
+    assert lease.lost
+    with pytest.raises(claviger.LockLostError, match="timeout of close"):
+        lease.release()
+    assert server.is_free(name)
+
+
+def test_a_lease_that_is_never_released_ends_with_its_ttl(server, client, name, threads):
+    lease = client.lock(name, ttl=2).acquire()
+    threads.submit(client.close, 0).result(LIMIT)
+    until(lambda: server.is_free(name))
+    assert lease.lost
