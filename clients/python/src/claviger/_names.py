@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import re
 import string
@@ -28,7 +29,7 @@ class Template:
 
     def __init__(self, text: str, function: Callable[..., object]) -> None:
         self._text = text
-        self._signature = inspect.signature(function)
+        self._signature = _signature(function)
         parameters = self._signature.parameters
         self._rest = next((each.name for each in parameters.values() if each.kind is each.VAR_KEYWORD), None)
         try:
@@ -58,3 +59,15 @@ class Template:
                 " Name an attribute in the template, such as {account.id}"
             )
         return _arguments.text("name", name, _arguments.MAX_NAME_LENGTH)
+
+
+def _signature(function: Callable[..., object]) -> inspect.Signature:
+    """Django's `method_decorator` passes a partial that has its `self`, but claims the signature of the plain method."""
+    inner = inspect.unwrap(function, stop=_has_own_signature)
+    if isinstance(inner, functools.partial) and not hasattr(inner, "__signature__"):
+        function = functools.partial(inner.func, *inner.args, **inner.keywords)
+    return inspect.signature(function)
+
+
+def _has_own_signature(function: object) -> bool:
+    return isinstance(function, functools.partial) or inspect.ismethod(function) or hasattr(function, "__signature__")

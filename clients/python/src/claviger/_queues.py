@@ -58,7 +58,7 @@ def wait_of_retry(function: object) -> float:
 
 def _is_task(candidate: object) -> bool:
     """Returns whether an object keeps a function, and has other ways to run it than a call."""
-    if inspect.isroutine(candidate) or type(candidate).__module__ == "functools":
+    if inspect.isroutine(candidate) or type(candidate).__module__ in ("functools", "asgiref.sync"):
         return False
     keeps_function = any(map(inspect.isfunction, getattr(candidate, "__dict__", {}).values()))
     methods = inspect.getmembers(type(candidate), inspect.isfunction)

@@ -136,3 +136,32 @@ def test_a_block_that_waits_for_itself_gets_a_warning(client, name, threads, cap
         with pytest.raises(claviger.LockBusyError), lock:
             pass
     until(lambda: "waits for itself" in caplog.text)
+
+
+def test_a_template_skips_the_self_that_djangos_method_decorator_has_bound(client, name):
+    class Accounts:
+        def move(self, source, target=None):
+            return [client.lock(f"{name}/{each}").locked() for each in (source, target)]
+
+    bound = functools.wraps(Accounts.move)(functools.partial(Accounts().move))
+    wrapped = functools.wraps(bound)(lambda *arguments: bound(*arguments))
+    for function in bound, wrapped:
+        assert client.lock(name + "/{source}", template=True)(function)(1, 2) == [True, False]
+
+
+def test_an_adapter_of_asgiref_is_no_task_of_a_queue(client, name):
+    class AsyncToSync:
+        __module__ = "asgiref.sync"
+
+        def __init__(self, awaitable):
+            self.awaitable = awaitable
+
+        def __call__(self):
+            return self.main_wrap()
+
+        def main_wrap(self):
+            return self.awaitable()
+
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert client.lock(name)(AsyncToSync(lambda: client.lock(name).locked()))()
