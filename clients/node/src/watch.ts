@@ -37,6 +37,8 @@ class Follower<C> {
   #isPartial = false;
   /** Since when the caller has not asked for the next change. */
   #leftAt?: number;
+  /** A full server refuses waiting calls and answers the others, so only an answer to a waiting call ends that trouble. */
+  #trouble?: { readonly since: number; failures: number; hasWarned: boolean; refusesWaits: boolean };
 
   constructor(
     private readonly context: Context,
@@ -95,35 +97,39 @@ class Follower<C> {
     const { health } = transport;
     const asked = steady();
     let timeoutMs = ANSWER_MS;
-    let [failingSince, hasWarned] = [Infinity, false];
-    for (let failures = 1; ; failures++) {
-      const result = await this.#ask(timeoutMs).catch((failure: unknown): NoAnswer => {
+    for (;;) {
+      const waitMs = this.#isBehind || this.#position === '0' ? 0 : WATCH_POLL_MS;
+      const result = await this.#ask(waitMs, timeoutMs).catch((failure: unknown): NoAnswer => {
         this.#cancel.check();
         if (!this.#hasBegun || !isPassing(failure)) throw failure;
         return { reason: failure.message, sent: true };
       });
-      if (Array.isArray(result)) return result;
+      if (Array.isArray(result)) {
+        if (waitMs > 0 || !this.#trouble?.refusesWaits) this.#trouble = undefined;
+        return result;
+      }
       this.#isBehind = true;
-      failingSince = Math.min(failingSince, steady());
+      const trouble = (this.#trouble ??= { since: steady(), failures: 0, hasWarned: false, refusesWaits: false });
+      const failures = ++trouble.failures;
+      if (waitMs > 0) trouble.refusesWaits = result.busy === true;
       if (result.timedOut) timeoutMs = longer(timeoutMs);
       const isDown = health.isDown(asked) && steady() - Math.max(asked, health.downSince ?? 0) >= transport.limitMs;
       if (!this.#hasBegun && !result.busy && (isDown || health.isLasting)) throw transport.unavailable(this.#failed);
       // A watch that has not begun reports an outage by its failure.
-      const warns = !hasWarned && (this.#hasBegun || result.busy || !health.isDown(asked));
-      if (warns && steady() - failingSince >= Math.min(CONNECT_MS, transport.limitMs)) {
+      const warns = !trouble.hasWarned && (this.#hasBegun || result.busy || !health.isDown(asked));
+      if (warns && steady() - trouble.since >= Math.min(CONNECT_MS, transport.limitMs)) {
         const cause = result.reason.startsWith(this.#failed)
           ? result.reason
           : `${this.#failed}: ${health.trouble || result.reason}`;
         warn(`${cause}. The watch goes on trying`);
-        hasWarned = true;
+        trouble.hasWarned = true;
       }
       await sleep(pauseMs(result.busy ? failures + 2 : failures, STEP_MS), this.#cancel);
     }
   }
 
-  async #ask(timeoutMs: number): Promise<C[] | NoAnswer> {
+  async #ask(waitMs: number, timeoutMs: number): Promise<C[] | NoAnswer> {
     const { of, name, isPrefix } = this.watched;
-    const waitMs = this.#isBehind || this.#position === '0' ? 0 : WATCH_POLL_MS;
     const selection = `of=${of}&${isPrefix ? 'prefix' : 'name'}=${encodeURIComponent(name)}`;
     const path = `changes?${selection}&after=${encodeURIComponent(this.#position)}&wait=${waitMs / 1000}`;
     // A cancellation closes the connection, which gives the watch's place on the server back.

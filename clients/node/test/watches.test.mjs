@@ -161,3 +161,13 @@ test('a watch warns when it outgrows a snapshot', async ({ client: { records }, 
   }
   await warned(name, /has grown beyond/);
 });
+
+test('W8: a watch warns if the server refuses only its waiting calls', async ({ open, gateway, name }) => {
+  const full = { status: 503, body: '{"code": "overloaded", "message": "too many calls are waiting"}' };
+  const url = await gateway((request, forward) => (request.url.endsWith('wait=0') ? forward() : full));
+  const watch = open(url, { reconnectTimeoutMs: 100 }).watch(name);
+  await watch.next();
+  const next = watch.next();
+  await warned(name, /too many calls are waiting/);
+  await Promise.all([watch.return(), next]);
+});

@@ -70,6 +70,7 @@ class Watch(Generic[C]):
         self._growth = Growth()
         self._has_begun = self._has_warned = self._is_closed = self._is_partial = False
         self._failing_since: float | None = None
+        self._may_wait = True  # A full server refuses waiting calls, and answers the others.
         self._is_behind = True  # Whether the program may lack changes.
         self._has_all = False  # Whether it lacks only those in `_changes`.
         self._left_at = math.inf
@@ -196,9 +197,10 @@ class Watch(Generic[C]):
     def _ask(self, current: _Round) -> None:
         watched, transport, since = self._watched, current.share.transport, steady()
         selection = {"of": watched.of, "prefix" if watched.is_prefix else "name": watched.name}
+        waits = self._position != _START and not self._is_behind
 
         def call() -> Call:
-            wait = 0 if self._position == _START or self._is_behind else _WAIT
+            wait = _WAIT if waits and not self._is_behind else 0
             query = urllib.parse.urlencode({**selection, "after": self._position, "wait": wait})
             return Call("GET", f"changes?{query}", None, _HEADERS, wait, tether=current.tether)
 
@@ -211,6 +213,8 @@ class Watch(Generic[C]):
 
         within = transport.patience(since)
         answer = transport.send(watched.failed, call, within, since=since, needed=needed, on_failure=on_failure)
+        if waits:
+            self._may_wait = answer.status != 503
         if answer.status == 503:  # The server is healthy, and serves other watches first.
             self._failed(current, f"{watched.failed}: {answer.reason}")
             self._pause = _random.uniform(0.1, 1)
@@ -235,7 +239,9 @@ class Watch(Generic[C]):
                     self._watched.of,
                     self._watched.name,
                 )
-        self._has_begun, self._has_warned, self._failing_since, self._has_all = True, False, None, has_all
+        self._has_begun, self._has_all = True, has_all
+        if self._may_wait:
+            self._has_warned, self._failing_since = False, None
         self._changes.extend(changes)
         if has_all and not changes:
             self._is_behind = False

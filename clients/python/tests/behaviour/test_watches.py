@@ -197,3 +197,19 @@ def test_W7_a_first_snapshot_that_breaks_off_is_repeated(client, proxy, name):
     proxy("cutAfter", "TO_CLIENT", 50_000)
     with claviger.connect(proxy.url, connect_timeout=0.001) as cut_off:
         assert len(next(cut_off.records.watch(name)).records) == 1
+
+
+@pytest.mark.real
+def test_W8_a_watch_warns_if_the_server_refuses_only_its_waiting_calls(client, name, threads, monkeypatch, caplog):
+    exchange = Connections.exchange
+
+    def refuse_waits(self, server, call, timeout, repeated):
+        if call.tether is None or not call.wait:
+            return exchange(self, server, call, timeout, repeated)
+        return Answer(server, 503, b'{"code": "overloaded", "message": "too many calls are waiting"}', "", None, False)
+
+    monkeypatch.setattr(Connections, "exchange", refuse_waits)
+    monkeypatch.setattr(_watch, "_WARN_AFTER", 0.05)
+    with client.watch(name) as watch:
+        threads.submit(list, watch)
+        until(lambda: "too many calls are waiting" in caplog.text)
