@@ -132,3 +132,10 @@ test('the recipe runs each time once on two versions of node-cron, goes on with 
   assert.deepEqual(ran, [...new Set(ran)]);
   for (const key of keys('skipped', ...instances)) assert(ran.includes(key), key);
 });
+
+test('a bundle can use the default export, as a program in Node can', async () => {
+  const outfile = `${folder()}/bundle.mjs`;
+  const contents = "import claviger, { connect } from 'claviger'; console.log(claviger.connect === connect);";
+  await build({ stdin: { contents, resolveDir: PACKAGE }, bundle: true, platform: 'node', format: 'esm', outfile });
+  assert.equal(await run(process.execPath, [outfile]), 'true');
+});
