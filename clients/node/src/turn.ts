@@ -31,8 +31,8 @@ export class Turn {
   readonly #recordKey: string;
   /** Whether the task was called. Until then, `run` may be repeated. */
   hasBegun = false;
-  /** An attempt that has not started, with the record that it replaces. An outage can keep it from being taken back. */
-  #unstarted?: { token: bigint; before: [Run?, StoredRecord?] };
+  /** By its token, the record that each unstarted attempt replaces. An outage can keep it from being taken back. */
+  readonly #replaced = new Map<bigint | undefined, [Run?, StoredRecord?]>();
 
   constructor(
     private readonly context: Context,
@@ -65,14 +65,13 @@ export class Turn {
     const { plan, terms } = this;
     const summary = plan.occurrence && new Summary(this.context.transport, grant, plan.occurrence);
     const found = await this.#read();
-    const unstarted = this.#unstarted;
-    const [last, previous] = unstarted && unstarted.token === found[0]?.token ? unstarted.before : found;
+    const [last, previous] = this.#replaced.get(found[0]?.token) ?? found;
     if (last?.state === 'succeeded') {
       await summary?.begin({ ...last, ...plan });
       return this.#outcome(false, last);
     }
     const run = this.#attemptAfter(last, grant);
-    this.#unstarted = { token: grant.token, before: [last, previous] };
+    this.#replaced.set(grant.token, [last, previous]);
     try {
       await this.#write(grant, encode(run));
       await summary?.begin(run);

@@ -240,3 +240,16 @@ test('O18 odd fields of another client are cut, and harm no later run', async ({
   );
   await assert.rejects(client.once(name, 'v1').run(assert.fail), /damaged/);
 });
+
+test('O3: a start that is interrupted twice uses no attempt', async ({ open, gateway, name }) => {
+  let writes = 0;
+  // Only the first write arrives. Its withdrawal, the second write and the withdrawal of that do not.
+  const url = await gateway(async (request, forward) => {
+    if (request.method === 'GET' || !request.url.includes('/record?') || ++writes > 4) return forward();
+    if (writes === 1) await forward();
+    return { status: 412, body: '{"code": "not_holding", "message": "the guard is not held"}' };
+  });
+  const [scheduled, next] = [0, 86_400].map(seconds => new Date(1000 * (Math.floor(Date.now() / 1000) + seconds)));
+  const job = open(url).onceAt(name, scheduled, next, { attempts: 1, watched: false });
+  assert.equal((await job.run(attempt => `attempt ${attempt.number}`)).text, 'attempt 1');
+});
