@@ -137,7 +137,7 @@ class LargeStateE2eTest {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(3);
         while (!condition.call()) {
             assertThat(nodes.values()).as("%s: %s", what, nodes).allMatch(Program::isAlive);
-            
+
             assertThat(System.nanoTime() - end).as("%s: %s", what, nodes).isNegative();
             Thread.sleep(50);
         }
