@@ -85,8 +85,9 @@ final class KeptSnapshot {
         if (cause instanceof NoSuchFileException missing) {
             return new CorruptDataException(directory + " is damaged: " + missing.getFile() + " is missing");
         }
-        // Java has no other sign of EIO.
-        if (String.valueOf(cause.getMessage()).matches("(?s).*(Input/output|I/O) error")) {
+        // Java has no other sign of EIO, nor of EBADMSG and EUCLEAN, with which ext4 and XFS report their own damage.
+        if (String.valueOf(cause.getMessage())
+                .matches("(?s).*(Input/output error|I/O error|Bad message|Structure needs cleaning)")) {
             return new CorruptDataException(directory + " is damaged: " + cause);
         }
         throw cause;
