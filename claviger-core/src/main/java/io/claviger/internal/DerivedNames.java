@@ -66,12 +66,19 @@ public final class DerivedNames {
         return onceRecord(onceNotesLock(name), "   ");
     }
 
+    /** Returns the key of the note about a failed start with a key of the caller's choice. Its last part is four spaces. */
+    public static String onceKeyedStart(String name) {
+        return onceRecord(onceNotesLock(name), "    ");
+    }
+
     /** Returns the name of the job that a run, a summary, a start or a note belongs to; empty for any other record. */
     public static Optional<String> jobOfRecord(String recordKey) {
         return ofOnceRecord(recordKey)
                 .map(parts -> ofItemLock(parts.name())
                         .map(Parts::name)
-                        .filter(job -> recordKey.equals(onceStartNote(job)) || recordKey.equals(onceMute(job)))
+                        .filter(job -> recordKey.equals(onceStartNote(job))
+                                || recordKey.equals(onceMute(job))
+                                || recordKey.equals(onceKeyedStart(job)))
                         .orElse(parts.name()));
     }
 

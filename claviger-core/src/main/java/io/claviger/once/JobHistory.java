@@ -40,12 +40,14 @@ public final class JobHistory {
     private final String startKey;
     private final String startNoteKey;
     private final String muteKey;
+    private final String keyedStartKey;
     private final Instant now;
     private final boolean withAllRuns;
     private final Comparator<RunRecord> order;
     private Optional<RunRecord> newest = Optional.empty();
     private Optional<RunRecord> success = Optional.empty();
     private Optional<StartRecord> start = Optional.empty();
+    private Optional<KeyedStartRecord> keyedStart = Optional.empty();
     private Optional<Instant> mutedUntil = Optional.empty();
 
     /** Whether the key of the last start has a run. */
@@ -62,6 +64,7 @@ public final class JobHistory {
         this.startKey = DerivedNames.onceStart(name);
         this.startNoteKey = DerivedNames.onceStartNote(name);
         this.muteKey = DerivedNames.onceMute(name);
+        this.keyedStartKey = DerivedNames.onceKeyedStart(name);
         this.now = now;
         this.withAllRuns = withAllRuns;
         this.order = RunRecord.order(now);
@@ -76,7 +79,8 @@ public final class JobHistory {
         return encloses(recordKey)
                 && (recordKey.indexOf('/', prefix.length()) < 0
                         || recordKey.equals(startNoteKey)
-                        || recordKey.equals(muteKey));
+                        || recordKey.equals(muteKey)
+                        || recordKey.equals(keyedStartKey));
     }
 
     /** Takes the next record in the order of the keys. Those of other jobs are ignored. */
@@ -87,6 +91,8 @@ public final class JobHistory {
             StartRecord.of(record.value()).ifPresent(this::addStart);
         } else if (record.key().equals(muteKey)) {
             mutedUntil = MuteRecord.of(record.value()).map(MuteRecord::until).filter(now::isBefore);
+        } else if (record.key().equals(keyedStartKey)) {
+            keyedStart = withAllRuns ? KeyedStartRecord.of(record.value()) : Optional.empty();
         } else if (owns(record.key())) {
             addRunRecord(record, record.key().substring(prefix.length()));
         }
@@ -204,7 +210,7 @@ public final class JobHistory {
 
     /** Returns whether the job has a run or a start. */
     boolean isKnown() {
-        return newest.isPresent() || start.isPresent();
+        return newest.isPresent() || start.isPresent() || keyedStart.isPresent();
     }
 
     /** Returns whether a check without names covers the job. */
@@ -251,6 +257,34 @@ public final class JobHistory {
     }
 
     private JobStatus.Findings findings(boolean keepsFailing) {
+        return openKeyedStart().map(this::findingsOfKeyedStart).orElseGet(() -> findingsOfRuns(keepsFailing));
+    }
+
+    /** Returns the failed start of a job that is not periodic, unless its key or a later one has a run. */
+    private Optional<KeyedStartRecord> openKeyedStart() {
+        return keyedStart.filter(own -> start.isEmpty()
+                && newest.filter(run -> run.occurrence().isPresent()
+                                || run.run().key().equals(own.key())
+                                || order.compare(own.asRun(name), run) <= 0)
+                        .isEmpty());
+    }
+
+    /** The start takes the place of the newest run, so that nobody is told to repeat an earlier key. */
+    private JobStatus.Findings findingsOfKeyedStart(KeyedStartRecord failed) {
+        Optional<JobStatus.Start> shown = Optional.of(failed.shown());
+        return new JobStatus.Findings(
+                failed.asRun(name),
+                success,
+                Optional.empty(),
+                JobStatus.State.FAILED,
+                false,
+                shown,
+                shown,
+                Optional.empty(),
+                mutedUntil);
+    }
+
+    private JobStatus.Findings findingsOfRuns(boolean keepsFailing) {
         RunRecord last = newest.orElseGet(() -> start.orElseThrow().asRun(name));
         Optional<StartRecord> open = openStart();
         Optional<StartRecord> failed = open.filter(own -> own.error().isPresent());

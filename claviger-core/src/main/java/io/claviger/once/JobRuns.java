@@ -124,10 +124,17 @@ public final class JobRuns {
     }
 
     private JobStatus status(JobHistory job) {
-        job.unfinished()
-                .filter(run -> !isRunning(run))
-                .ifPresent(run -> job.lostItsLock(client.keyValues().get(run.recordKey())));
+        job.unfinished().filter(run -> !isRunning(run)).ifPresent(run -> job.lostItsLock(currentRecord(run)));
         return job.status();
+    }
+
+    /** A summary can name a key that this backend refuses. That must not end the check of all jobs (SPEC O18). */
+    private Optional<Entry> currentRecord(JobRun run) {
+        try {
+            return client.keyValues().get(run.recordKey());
+        } catch (IllegalArgumentException noRecordHasThisKey) {
+            return Optional.empty();
+        }
     }
 
     private Stream<Entry> recordsOf(String name) {

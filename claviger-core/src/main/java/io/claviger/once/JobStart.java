@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /**
  * One start of a job. It tells the check what no run does (SPEC O19), and says why it does nothing (O20). It writes
- * nothing for a job that is not periodic or not watched. Thread-safe.
+ * nothing for a job that is not watched, and only failures for one that is not periodic. Thread-safe.
  *
  * <p>Its futures never fail, and have a timeout. Its writes happen in the order of the calls.
  *
@@ -34,6 +34,7 @@ public final class JobStart {
 
     private final LockClient client;
     private final String name;
+    private final String runKey;
     private final Optional<Occurrence> occurrence;
     private final Instant time;
     private final Turns turns;
@@ -41,9 +42,11 @@ public final class JobStart {
     /** Guarded by this. */
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    JobStart(LockClient client, String name, Optional<Occurrence> occurrence, Instant time, Turns turns) {
+    JobStart(
+            LockClient client, String name, String runKey, Optional<Occurrence> occurrence, Instant time, Turns turns) {
         this.client = client;
         this.name = name;
+        this.runKey = runKey;
         this.occurrence = occurrence;
         this.time = time;
         this.turns = turns;
@@ -82,6 +85,9 @@ public final class JobStart {
 
     /** Records that the job could not start. */
     public CompletableFuture<Void> failed(String why, int status) {
+        if (occurrence.isEmpty()) {
+            return inOrder(true, () -> unlessRun(new KeyedStartRecord(runKey, ClientLabel.host(), time, why, status)));
+        }
         return note(
                 true,
                 own -> replace(new StartRecord(
@@ -190,6 +196,16 @@ public final class JobStart {
                         : write.get().thenRun(() -> {}));
     }
 
+    private CompletableFuture<?> unlessRun(KeyedStartRecord failed) {
+        Function<KeyValueStore, CompletableFuture<?>> write = store -> store.putAsync(
+                DerivedNames.onceKeyedStart(name), failed.encoded(), SummaryWriter.retention(time, time));
+        return client.keyValues()
+                .existsAsync(DerivedNames.onceRecord(name, runKey))
+                .thenCompose(hasRun -> hasRun
+                        ? CompletableFuture.completedFuture(null)
+                        : Notes.write(client, name, write, write).thenRun(() -> {}));
+    }
+
     private CompletableFuture<?> putFirst(KeyValueStore store, String key, Occurrence own) {
         return store.atomicPutAsync(
                 key, record(own, false, Optional.empty()).encoded(), KeyValueStore.ABSENT, retention(own));
@@ -213,7 +229,13 @@ public final class JobStart {
     }
 
     private CompletableFuture<Void> note(boolean warns, Function<Occurrence, CompletableFuture<?>> write) {
-        if (occurrence.isEmpty() || !turns.watched()) {
+        return occurrence
+                .map(own -> inOrder(warns, () -> write.apply(own)))
+                .orElseGet(() -> CompletableFuture.completedFuture(null));
+    }
+
+    private CompletableFuture<Void> inOrder(boolean warns, Supplier<CompletableFuture<?>> write) {
+        if (!turns.watched()) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> mine = new CompletableFuture<>();
@@ -224,7 +246,7 @@ public final class JobStart {
         }
         before.thenCompose(done -> Patience.with(
                         client.backend(),
-                        () -> write.apply(occurrence.get()),
+                        write,
                         failure -> turns.log()
                                 .accept(
                                         warns ? System.Logger.Level.WARNING : System.Logger.Level.TRACE,

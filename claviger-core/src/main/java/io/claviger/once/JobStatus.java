@@ -132,7 +132,10 @@ public final class JobStatus {
         return found.mutedUntil();
     }
 
-    /** Returns whether the job has a run. Otherwise it is known only from a start, or from its schedule. */
+    /**
+     * Returns whether the job has a run. Otherwise it is known only from a start, or from its schedule. For a job that
+     * is not periodic, it is also false if the command of its newest key could not start.
+     */
     public boolean hasRun() {
         return last.run().attempts() > 0;
     }

@@ -350,8 +350,9 @@ public final class Once {
     }
 
     JobStart start(Optional<Instant> time) {
+        Key current = key.apply(turns.clock());
         return new JobStart(
-                client, name(), key.apply(turns.clock()).occurrence(), time.orElseGet(turns.clock()::instant), turns);
+                client, name(), current.text(), current.occurrence(), time.orElseGet(turns.clock()::instant), turns);
     }
 
     static String describe(String name, String key) {

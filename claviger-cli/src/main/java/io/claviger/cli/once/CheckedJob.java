@@ -63,6 +63,15 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
         return status.map(JobStatus::needsAttention).orElse(!state.equals(OK));
     }
 
+    boolean isMuted() {
+        return status.flatMap(JobStatus::mutedUntil).isPresent();
+    }
+
+    /** Returns the line for a recovery. The state {@code muted} would not tell it. */
+    CheckedJob recovered() {
+        return isMuted() ? new CheckedJob(name, state, status, "it has recovered, and is muted " + details) : this;
+    }
+
     private static Optional<String> state(JobStatus job, Instant now) {
         JobRun run = job.lastRun();
         boolean runs = run.state() == JobRun.State.RUNNING;
@@ -130,8 +139,7 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
                     .flatMap(JobStatus::lastSuccess)
                     .map(RunsCommand::minute)
                     .orElse("-");
-            boolean muted = job.status.flatMap(JobStatus::mutedUntil).isPresent();
-            table.add(out, List.of(job.name, muted ? "muted" : job.state, success, job.details));
+            table.add(out, List.of(job.name, job.isMuted() ? "muted" : job.state, success, job.details));
         }
         table.finish(out);
     }
@@ -154,7 +162,7 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
                         .map(JobStatus::lastRun)
                         .map(OnceListCommand::json)
                         .orElse(null));
-        json.addProperty("muted", status.flatMap(JobStatus::mutedUntil).isPresent());
+        json.addProperty("muted", isMuted());
         json.addProperty("muted_until", text(status.flatMap(JobStatus::mutedUntil)));
         json.addProperty("critical", status.map(JobStatus::isCritical).orElse(needsAttention()));
         json.addProperty("failure", text(status.flatMap(JobStatus::failure)));

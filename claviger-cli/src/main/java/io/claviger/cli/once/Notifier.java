@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -104,6 +105,7 @@ final class Notifier {
         lines.add(
                 found.isEmpty() ? CheckedJob.missing(ALL_JOBS, NO_JOB) : CheckedJob.fine(ALL_JOBS, "a job was found"));
         List<CheckedJob> changes = new ArrayList<>(reported.update(lines));
+        reported.requireRoom();
         Optional<Path> outage = outageFile().filter(Files::exists);
         outage.ifPresent(file -> changes.add(
                 0,
@@ -113,6 +115,7 @@ final class Notifier {
         if (!changes.isEmpty() && !send(changes)) {
             return FAILED;
         }
+        reported.save();
         try {
             if (outage.isPresent()) {
                 Files.deleteIfExists(outage.get());
@@ -120,8 +123,6 @@ final class Notifier {
             return 0;
         } catch (IOException failed) {
             return notRemembered(failed.toString());
-        } finally {
-            reported.save();
         }
     }
 
@@ -135,7 +136,7 @@ final class Notifier {
             return FAILED;
         }
         try {
-            Path mark = file.orElseThrow(() -> new IOException("HOME is not set"));
+            Path mark = file.orElseThrow(() -> new IOException("this user has no home directory"));
             Files.createDirectories(Objects.requireNonNull(mark.getParent()));
             Files.writeString(mark, "");
             return 0;
@@ -157,15 +158,20 @@ final class Notifier {
                 subscription.lockPrefix(),
                 connection.backend().describe()));
         connection.options().secretFiles().forEach(file -> parts.add(file.toString()));
-        return directory("XDG_STATE_HOME")
-                .or(() -> directory("HOME").map(home -> home.resolve(".local/state")))
+        return stateFolder(context.environment(), System.getProperty("user.home", ""))
                 .map(state -> state.resolve("claviger-check").resolve(Reported.digest(parts)));
     }
 
-    private Optional<Path> directory(String variable) {
-        return Optional.ofNullable(context.environment().get(variable))
-                .filter(text -> text.startsWith("/"))
-                .map(Path::of);
+    /** A service of systemd has no {@code HOME}, unless it names a user. */
+    static Optional<Path> stateFolder(Map<String, String> environment, String homeOfAccount) {
+        return absolute(environment.getOrDefault("XDG_STATE_HOME", ""))
+                .or(() -> absolute(environment.getOrDefault("HOME", ""))
+                        .or(() -> absolute(homeOfAccount))
+                        .map(home -> home.resolve(".local/state")));
+    }
+
+    private static Optional<Path> absolute(String name) {
+        return name.startsWith("/") ? Optional.of(Path.of(name)) : Optional.empty();
     }
 
     private boolean send(List<CheckedJob> changes) throws InterruptedException {

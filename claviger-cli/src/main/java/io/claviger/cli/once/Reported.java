@@ -34,6 +34,13 @@ final class Reported {
     private static final String TIME = "checked_ms";
     private static final int DIGEST_LENGTH = 16;
     private static final int JOBS_PER_RECORD = 5_000;
+
+    /** Follows the digests of a job that was muted after its report. */
+    private static final String MUTED = "m";
+
+    /** A job takes no more of a record than this, and neither do the other fields together. */
+    private static final int FIELD_BYTES = 40;
+
     private static final PutOptions RETENTION = PutOptions.timeToLive(Duration.ofDays(400));
 
     /** A check that is further ahead had a wrong clock. */
@@ -74,7 +81,7 @@ final class Reported {
                 now = checked;
             }
             fields.all(JOB).stream()
-                    .filter(job -> job.length() == 2 * DIGEST_LENGTH)
+                    .filter(job -> job.matches(".{" + 2 * DIGEST_LENGTH + "}" + MUTED + "?"))
                     .forEach(job -> before.put(job.substring(0, DIGEST_LENGTH), job.substring(DIGEST_LENGTH)));
         } catch (IllegalArgumentException foreign) {
             // Its jobs are reported once more, and the record is replaced.
@@ -86,7 +93,10 @@ final class Reported {
         return now;
     }
 
-    /** Returns the jobs that have gone wrong or have recovered. A retired job leaves without a message. */
+    /**
+     * Returns the jobs that have gone wrong, are still wrong after a mute, or have recovered. A retired job leaves
+     * without a message.
+     */
     List<CheckedJob> update(List<CheckedJob> jobs) {
         List<CheckedJob> changes = new ArrayList<>();
         for (CheckedJob job : jobs) {
@@ -96,13 +106,13 @@ final class Reported {
                     .map(Instant::toString)
                     .orElse("")));
             String reported = before.get(name);
-            if (reported == null && job.needsAttention()) {
+            if ((reported == null || reported.endsWith(MUTED)) && job.needsAttention()) {
                 after.put(name, success);
                 changes.add(job);
-            } else if (reported != null && hasRecovered(job, !reported.equals(success))) {
-                changes.add(job);
+            } else if (reported != null && hasRecovered(job, !reported.startsWith(success))) {
+                changes.add(job.recovered());
             } else if (reported != null) {
-                after.put(name, reported);
+                after.put(name, job.isMuted() && !reported.endsWith(MUTED) ? reported + MUTED : reported);
             }
         }
         return changes;
@@ -112,6 +122,20 @@ final class Reported {
     private static boolean hasRecovered(CheckedJob job, boolean hasNewSuccess) {
         return job.state().equals(JobStatus.State.OK.word())
                 || (job.state().equals(JobStatus.State.RUNNING.word()) && hasNewSuccess);
+    }
+
+    /**
+     * Fails if the store has no room for the result of {@link #update}. A message that cannot be recorded would be sent
+     * again by every check.
+     */
+    void requireRoom() {
+        int added = Math.min(after.size() - before.size(), JOBS_PER_RECORD);
+        if (added > 0) {
+            // If this host crashes here, the next save deletes the record like any other that is unreadable.
+            String key = prefix + "room";
+            store.put(key, Value.text("-".repeat((added + 1) * FIELD_BYTES)), RETENTION);
+            store.delete(key);
+        }
     }
 
     /** Stores the result of {@link #update}. */

@@ -107,7 +107,7 @@ public final class RunCommand extends CliCommand {
             if (!e.isOfSignal()) {
                 complain(String.valueOf(e.getMessage()));
             }
-            job.filter(started -> started.plan().period().isPresent() && e.isOfCommand())
+            job.filter(started -> e.isOfCommand())
                     .ifPresent(started -> recordFailure(started, String.valueOf(e.getMessage()), e.status()));
             return e.status();
         } catch (EndedException e) {
@@ -142,7 +142,7 @@ public final class RunCommand extends CliCommand {
         }
     }
 
-    /** Tells the check that a periodic job could not start. The exit status stays that of the failure. */
+    /** Tells the check that a job could not start. The exit status stays that of the failure. */
     private void recordFailure(StartedJob job, String why, int status) {
         try {
             LockSelection.checkNames(List.of(job.plan().name()), locking);

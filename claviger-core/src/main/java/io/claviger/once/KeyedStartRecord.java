@@ -1,0 +1,62 @@
+package io.claviger.once;
+
+import io.claviger.internal.FormFields;
+import io.claviger.kv.Value;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * The record of a command that could not start under a key of the caller's choice (SPEC O19). It only serves the check.
+ * It is kept apart from the {@link StartRecord}, so that a start by hand cannot replace the schedule of a periodic job.
+ *
+ * @param time the start, by the clock of its host
+ */
+record KeyedStartRecord(String key, String host, Instant time, String error, int status) {
+    private static final int FORMAT = 1;
+
+    /** Returns empty if the value is damaged or has a newer format. */
+    static Optional<KeyedStartRecord> of(Value value) {
+        try {
+            FormFields fields = FormFields.read(value.asBytes(), FORMAT);
+            return Optional.of(new KeyedStartRecord(
+                    StoredFields.longText(fields, "key"),
+                    StoredFields.text(fields, "host"),
+                    StoredFields.time(fields.text("started_ms")),
+                    StoredFields.text(fields, "error"),
+                    Integer.parseInt(fields.text("status"))));
+        } catch (IllegalArgumentException foreign) {
+            return Optional.empty();
+        }
+    }
+
+    Value encoded() {
+        return Value.text(FormFields.ofFormat(FORMAT)
+                .add("key", key)
+                .add("host", host)
+                .add("started_ms", time.toEpochMilli())
+                .add("error", StoredFields.cut(error, StoredFields.MAX_TEXT_LENGTH))
+                .add("status", status)
+                .encoded());
+    }
+
+    JobStatus.Start shown() {
+        return new JobStatus.Start(host, time, Optional.of(error), OptionalInt.of(status));
+    }
+
+    /** Returns a run without attempts, which stands for this start. */
+    RunRecord asRun(String name) {
+        JobRun run = new JobRun(
+                name,
+                key,
+                JobRun.State.FAILED,
+                0,
+                host,
+                0,
+                time,
+                Optional.empty(),
+                OptionalInt.of(status),
+                Optional.empty());
+        return new RunRecord(run, Optional.empty(), 0, Optional.empty(), true);
+    }
+}
