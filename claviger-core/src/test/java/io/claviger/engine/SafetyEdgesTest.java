@@ -70,10 +70,9 @@ class SafetyEdgesTest {
     /** The heap of deadlines has another order after a snapshot. If that decided, nodes would give other tokens. */
     @Test
     void S12_whatExpiresAtOnceEndsInTheSameOrderOnEveryNode() {
-        int each = 6;
         bench.connect(100);
         bench.connect(101);
-        for (int i = each; i > 0; i--) {
+        for (int i : List.of(3, 6, 1, 5, 2, 4)) {
             lease(100, "leased-" + i, i, ofSeconds(5));
             bench.open(i, ofSeconds(5));
             bench.acquire(i, "owned-" + i, 10 + i);
@@ -85,7 +84,7 @@ class SafetyEdgesTest {
 
         // Sessions end first, by their ids, and then leases, by their tokens.
         assertThat(bench.grantedKeys())
-                .isEqualTo(List.of(31, 32, 33, 34, 35, 36, 26, 25, 24, 23, 22, 21).stream()
+                .isEqualTo(List.of(31, 32, 33, 34, 35, 36, 23, 26, 21, 25, 22, 24).stream()
                         .map(Bench::key)
                         .toList());
     }

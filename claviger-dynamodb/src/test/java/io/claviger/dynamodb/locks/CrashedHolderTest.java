@@ -194,9 +194,10 @@ class CrashedHolderTest {
         Lease adopted = resumed.adopt(text);
         Lease lease = take(resumed, "x", LockOptions.manualLease(Duration.ofMinutes(1)));
         space.advance(Duration.ofSeconds(30));
-        clocks.behind = Duration.ofHours(1).plusSeconds(20);
+        clocks.behind = Duration.ofHours(1).plusSeconds(30);
         lease.renew();
-        space.advance(Duration.ofSeconds(50));
+        // The first write of the renewal has named an end that has passed by then, with its margin.
+        space.advance(Duration.ofSeconds(55));
         assertThat(List.of(lease.isValid(), adopted.isValid())).containsOnly(true);
         assertThat(isFree(space)).isFalse();
         try (LockClient process = LockClient.over(space.backend("new"))) {

@@ -162,6 +162,38 @@ class FileLogDamageTest {
                 .withMessageContaining("the segment after it is missing");
     }
 
+    /** With a known pad, a client could write a value that looks like a block. */
+    @Test
+    void S12_eachSegmentHasAPadOfItsOwn() {
+        assertThat(BlockFormat.create().pad()).isNotEqualTo(BlockFormat.create().pad());
+    }
+
+    @Test
+    void S12_anEntryThatFillsItsBlockExactlyIsNotTakenForTheEndOfItsSegment() throws IOException {
+        SimulatedServer server = SimulatedServer.start(disk);
+        int room = BlockFormat.maxBytes(SimulatedServer.SEGMENT_BYTES) - BlockFormat.HEADER;
+        server.append("x".repeat(room - BlockFormat.size(new byte[1])));
+        server.run();
+
+        assertThat(SimulatedServer.start(disk).entries).hasSize(confirmed.size() + 1);
+    }
+
+    @Test
+    void S12_aSnapshotThatIsCutOrHasTheNameOfAnotherEntryIsNotUsed() throws IOException {
+        SimulatedServer server = SimulatedServer.start(disk);
+        server.log.storeSnapshot(confirmed.size(), server::writeTo);
+        Path snapshots = SimulatedServer.DIRECTORY.resolve("snapshot");
+        Path stored = snapshots.resolve(Integer.toString(confirmed.size()));
+        byte[] intact = disk.content(stored).clone();
+
+        disk.replace(stored, new byte[Long.BYTES - 1]);
+        assertThat(SimulatedServer.start(disk).entries).isEqualTo(confirmed);
+
+        disk.replace(stored, intact);
+        disk.rename(stored, snapshots.resolve("1"));
+        assertThat(SimulatedServer.start(disk).entries).isEqualTo(confirmed);
+    }
+
     /** Returns false if the log refuses to start. */
     private boolean recoversOrRefuses(byte[] segment) throws IOException {
         disk.replace(SEGMENT, segment);
