@@ -180,7 +180,7 @@ def test_O19_a_start_that_never_gets_its_lock_makes_the_job_known(client, server
 def test_O18_the_fields_that_other_clients_write_are_limited(client, name, caplog):
     times = "started_ms=1&scheduled_ms=1&next_ms=2&due_ms=3"
     for day, length in enumerate((5000, 380_000)):
-        copy = f"state=succeeded&host={length * 'h'}&schedule=a&zone=&{times}"
+        copy = f"state=succeeded&host={length * 'h'}&schedule=day&zone=&{times}"
         client.records.put(f".claviger/once/{name}/ ", urlencode({"format": 1, "run_key": "a", "run": copy}))
         with pytest.raises(ZeroDivisionError):
             client.once_at(name, EVENING + day * DAY, EVENING + 9 * DAY).run(lambda _: 1 / 0)
