@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Takes a state at 95 % of the limits through everything that copies it, in processes that all have the same small heap.
- * The properties {@code claviger.heap-mib} and {@code claviger.value-bytes} select other sizes; the latter may be 0 for locks only.
+ * The properties {@code claviger.heap-mib} and {@code claviger.value-bytes} select other sizes.
  */
 @Tag("full")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
