@@ -243,7 +243,7 @@ export interface Client extends AsyncDisposable {
   onceAt(name: string, scheduled: Date, next: Date, options?: ScheduleOptions): Job;
   /**
    * Ends watches and the stand-bys of jobs, and waits for running work, which can still take locks. Then it withdraws all
-   * waiters. After `timeoutMs`, it tells holders to stop, unless a job runs, and warns of what is left. The default is 5 s,
+   * waiters. After `timeoutMs`, it tells holders to stop, unless a job runs, and warns of unfinished work. The default is 5 s,
    * or 3 s if only leases from `acquire` are held. Such a lease is then no longer renewed.
    */
   close(options?: { timeoutMs?: number }): Promise<void>;

@@ -269,7 +269,7 @@ public final class JobHistory {
                         .isEmpty());
     }
 
-    /** The start takes the place of the newest run, so that nobody is told to repeat an earlier key. */
+    /** The start takes the place of the newest run, so that the advice to repeat it names no earlier key. */
     private JobStatus.Findings findingsOfKeyedStart(KeyedStartRecord failed) {
         Optional<JobStatus.Start> shown = Optional.of(failed.shown());
         return new JobStatus.Findings(

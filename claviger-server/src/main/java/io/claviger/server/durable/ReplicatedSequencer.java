@@ -155,7 +155,7 @@ public final class ReplicatedSequencer implements Sequencer {
     }
 
     /**
-     * Stops applying commands, because another server may lead now. Fails what has no answer yet. Afterwards,
+     * Stops applying commands, because another server may lead now. Fails unanswered commands and queries. Afterwards,
      * the caller may use the state. <b>Blocks</b> until the event loop has done this.
      */
     void resign() {

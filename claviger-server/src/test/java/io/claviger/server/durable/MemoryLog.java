@@ -20,7 +20,7 @@ final class MemoryLog implements ReplicatedLog {
     /** Whether entries become durable at once. */
     boolean fast = true;
 
-    /** What reads wait for. */
+    /** A read waits for this future. */
     CompletableFuture<Void> barrier = CompletableFuture.completedFuture(null);
 
     Replica replica() {
