@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, suppress
@@ -16,6 +17,8 @@ from typing import NamedTuple, TypeVar
 ROOT = Path(__file__).resolve().parents[2]
 START_SECONDS = 120
 END_SECONDS = 20
+SECTOR_BYTES = 512
+SYNCS = 200
 T = TypeVar("T")
 
 
@@ -51,6 +54,18 @@ def resident_mb(pids: Sequence[int]) -> float:
             for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
                 total += kilobytes(f"/proc/{child}/smaps_rollup", "Private_Dirty:")
     return round(total / 1024, 1)
+
+
+def syncs_per_second(folder: Path) -> float:
+    """How often one thread can write a sector into a prepared file and sync it, as Claviger's log does."""
+    with tempfile.TemporaryFile(dir=folder, buffering=0) as file:
+        file.write(bytes(SYNCS * SECTOR_BYTES))
+        os.fsync(file.fileno())
+        began = time.perf_counter()
+        for sector in range(SYNCS):
+            os.pwrite(file.fileno(), b"x" * SECTOR_BYTES, sector * SECTOR_BYTES)
+            os.fdatasync(file.fileno())
+        return SYNCS / (time.perf_counter() - began)
 
 
 class ThreadUse(NamedTuple):

@@ -39,7 +39,7 @@ def spread(values: Sequence[float]) -> str:
 
 def rate_of(row: Row) -> str:
     """On one name, a thread that takes the lock again before a rival has asked for it is no achievement."""
-    return "handoffs_per_s" if row.names == "one" and row.threads > 1 else "cycles_per_s"
+    return "handoffs_per_s" if row.load == "one" and row.threads > 1 else "cycles_per_s"
 
 
 def ratios(ours: list[Turn], theirs: list[Turn], key: str) -> list[float]:
@@ -64,19 +64,28 @@ def details(results: Results) -> str:
     )
 
 
+def disk_share(row: Row, turns: list[Turn]) -> str:
+    """A thread's cycle waits for two syncs in a row, and so does a hand-off for one. At best, all threads share each sync."""
+    most = 1 if rate_of(row) == "handoffs_per_s" else row.threads / 2
+    shares = [turn[rate_of(row)] / (most * turn["syncs_per_s"]) for turn in turns if "syncs_per_s" in turn]
+    return f"{100 * median(shares):.0f} %" if shares else "-"
+
+
 def summary(results: Results, idle: dict[str, float]) -> str:
-    lines = [["row", "claviger/s", "peer", "peer/s", "claviger / peer: median [min..max] of the rounds"]]
+    lines = [["row", "claviger/s", "of the disk's limit", "peer", "peer/s", "claviger / peer: median [min..max] of the rounds"]]
     for row, services in results.items():
         key, ours = rate_of(row), services["claviger"]
         rivals = [
             [name, middle(turns, key), spread(ratios(ours, turns, key))] for name, turns in services.items() if name != "claviger"
         ]
-        lines += [[str(row), middle(ours, key), *rival] for rival in rivals or [["-", "-", "-"]]]
+        lines += [[str(row), middle(ours, key), disk_share(row, ours), *rival] for rival in rivals or [["-", "-", "-"]]]
     text = ["", table(lines)] if results else []
-    shared = [turn for row, services in results.items() if row.names == "one" for turns in services.values() for turn in turns]
+    shared = [turn for row, services in results.items() if row.load == "one" for turns in services.values() for turn in turns]
     if shared:
         violations = sum(turn["violations"] for turn in shared)
         text.append(f"On one name, the rates are hand-offs to a waiting thread. Two holders at once: {violations} times.")
+    if syncs := [turn["syncs_per_s"] for services in results.values() for turn in services["claviger"] if "syncs_per_s" in turn]:
+        text.append(f"The disk allows {spread(syncs)} syncs a second. Its limit is reached if all threads share each sync.")
     if idle:
         text.append("resident memory of an idle durable server: " + ", ".join(f"{name} {mb:.0f} MB" for name, mb in idle.items()))
     return "\n".join(text)

@@ -19,9 +19,13 @@ RIVALS = {
     ("memory", "one"): ["postgres"],
     ("durable", "own"): ["redis"],
     ("durable", "one"): ["etcd"],
+    ("durable", "working"): ["redis"],
+    ("durable", "distant"): ["redis"],
     ("cluster", "own"): ["etcd", "zookeeper"],
     ("cluster", "one"): ["etcd", "zookeeper"],
 }
+# The settings of a turn of CycleLoad.
+LOADS = {"own": "names=own", "one": "names=one", "working": "names=own work=1", "distant": "names=own distance=1"}
 MAX_THREADS = 1000
 # PostgreSQL accepts 100 connections, and those of the last turn may not have ended yet.
 MAX_POSTGRES_THREADS = 64
@@ -33,32 +37,35 @@ class WrongSetting(Exception):
 
 class Row(NamedTuple):
     setting: str
-    names: str
+    load: str
     threads: int
 
     def __str__(self) -> str:
-        return f"{self.setting}:{self.names}:{self.threads}"
+        return f"{self.setting}:{self.load}:{self.threads}"
 
     def peers(self) -> list[str]:
-        return RIVALS[self.setting, self.names]
+        return RIVALS[self.setting, self.load]
 
 
-def default_threads(setting: str, names: str) -> list[int]:
-    if names == "own":
-        return [1, 4, 16, 64]
+def default_threads(setting: str, load: str) -> list[int]:
+    if load != "one":
+        return [1, 4, 16, 64] if load == "own" else [4]
     return [4, 16, 64] if setting == "memory" else [16]
 
 
 def rows_of(word: str) -> list[Row]:
-    match = re.fullmatch(rf"({'|'.join(SETTINGS)})(?::(own|one)(?::([0-9]{{1,9}}))?)?", word)
+    match = re.fullmatch(rf"({'|'.join(SETTINGS)})(?::({'|'.join(LOADS)})(?::([0-9]{{1,9}}))?)?", word)
     if not match:
-        raise WrongSetting(f"WHAT has '{word}'. Expected idle, or {'|'.join(SETTINGS)}[:own|one[:THREADS]], such as memory:own:4")
-    setting, names, threads = match.groups()
+        raise WrongSetting(f"WHAT has '{word}'. Expected idle, or {'|'.join(SETTINGS)}[:LOAD[:THREADS]], such as memory:own:4")
+    setting, load, threads = match.groups()
+    loads = [known for owner, known in RIVALS if owner == setting]
+    if load and load not in loads:
+        raise WrongSetting(f"WHAT has '{word}'. Expected one of these loads: {', '.join(loads)}")
     if threads and not 1 <= int(threads) <= MAX_THREADS:
         raise WrongSetting(f"WHAT has '{word}'. Expected 1 to {MAX_THREADS} threads")
     return [
         Row(setting, kind, count)
-        for kind in ([names] if names else ["own", "one"])
+        for kind in ([load] if load else loads)
         for count in ([int(threads)] if threads else default_threads(setting, kind))
     ]
 

@@ -26,7 +26,7 @@ class SettingsTest(unittest.TestCase):
 
     def test_a_wrong_setting_is_named(self):
         wrong = {
-            "WHAT": ["own:4", "memory:4", "memory:own:0", "memory:own:", "memory:one:65", "idle:own", "memory,durable"],
+            "WHAT": ["own:4", "memory:4", "memory:own:0", "memory:own:", "memory:one:65", "idle:own", "memory:distant", "memory,durable"],
             "PEERS": ["consul", "none redis"],
             "ROUNDS": ["0", "-1", "1.5", "ten", "9" * 5000],
             "MEASURE": ["1", "500ms"],
@@ -52,6 +52,12 @@ class ReportTest(unittest.TestCase):
         key = "handoffs_per_s"
         services = {"claviger": turns(key, 30), "postgres": turns(key, 20)}
         self.assertIn("1.50 [1.50..1.50]", report.summary({Row("memory", "one", 4): services}, {}))
+
+    def test_the_limit_of_the_disk_is_one_sync_for_all_threads(self):
+        rounds = [{"cycles_per_s": 1000, "handoffs_per_s": 300, "syncs_per_s": 2000}]
+        self.assertEqual(report.disk_share(Row("durable", "own", 4), rounds), "25 %")
+        self.assertEqual(report.disk_share(Row("durable", "one", 4), rounds), "15 %")
+        self.assertEqual(report.disk_share(Row("memory", "own", 4), turns("k", 1)), "-")
 
     def test_a_stall_of_either_side_stays_in_the_ratios(self):
         self.assertEqual(report.ratios(turns("k", 0, 5, 0), turns("k", 5, 0, 0), "k"), [0, math.inf])

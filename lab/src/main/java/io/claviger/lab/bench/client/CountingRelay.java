@@ -7,14 +7,23 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A relay between a client and a server that counts the client's messages. Bytes that arrive together count as one message. */
+/**
+ * A relay between a client and a server that counts the client's messages, and can delay them. Bytes that arrive together count as one
+ * message. {@code FaultProxy} is no alternative for short delays: its timer has whole milliseconds, so it would join messages.
+ */
 final class CountingRelay implements AutoCloseable {
     private static final Pattern ADDRESS = Pattern.compile("(\\w+://)([^:/?,]+):(\\d+)([/?].*)?");
     private static final int BUFFER = 1 << 16;
@@ -24,10 +33,14 @@ final class CountingRelay implements AutoCloseable {
     private final AtomicLong answers = new AtomicLong();
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
     private final ServerSocket door = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+    private final ScheduledExecutorService timer =
+            new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
     private final Matcher address;
+    private final Duration delay;
 
-    private CountingRelay(Matcher address) throws IOException {
+    private CountingRelay(Matcher address, Duration delay) throws IOException {
         this.address = address;
+        this.delay = delay;
         daemon(this::accept);
     }
 
@@ -37,16 +50,25 @@ final class CountingRelay implements AutoCloseable {
      * @throws IllegalArgumentException if the URI does not contain exactly one host and port
      */
     static CountingRelay to(String uri) throws IOException {
+        return to(uri, Duration.ZERO);
+    }
+
+    /** Opens a relay that passes each message of a client on after a delay. Messages do not wait for each other. */
+    static CountingRelay to(String uri, Duration delay) throws IOException {
         Matcher address = ADDRESS.matcher(uri);
         if (!address.matches()) {
             throw new IllegalArgumentException("to count, one host and port is needed, not '" + uri + "'");
         }
-        return new CountingRelay(address);
+        return new CountingRelay(address, delay);
     }
 
     /** Returns the server's URI with the relay's address. */
     String uri() {
-        return address.group(1) + "127.0.0.1:" + door.getLocalPort() + Objects.requireNonNullElse(address.group(4), "");
+        return address.group(1) + "127.0.0.1:" + port() + Objects.requireNonNullElse(address.group(4), "");
+    }
+
+    int port() {
+        return door.getLocalPort();
     }
 
     long messages() {
@@ -60,6 +82,7 @@ final class CountingRelay implements AutoCloseable {
     @Override
     public void close() throws IOException {
         door.close();
+        timer.shutdownNow();
         for (Socket socket : sockets) {
             socket.close();
         }
@@ -70,8 +93,8 @@ final class CountingRelay implements AutoCloseable {
             Socket client = kept(door.accept());
             Socket server = kept(new Socket());
             server.connect(new InetSocketAddress(address.group(2), Integer.parseInt(address.group(3))));
-            daemon(() -> copy(client, server, messages, bytes));
-            daemon(() -> copy(server, client, answers, answers));
+            daemon(() -> copy(client, server, delay, messages, bytes));
+            daemon(() -> copy(server, client, Duration.ZERO, answers, answers));
         }
     }
 
@@ -81,7 +104,7 @@ final class CountingRelay implements AutoCloseable {
         return socket;
     }
 
-    private static void copy(Socket from, Socket to, AtomicLong messages, AtomicLong bytes) throws IOException {
+    private void copy(Socket from, Socket to, Duration lag, AtomicLong messages, AtomicLong bytes) throws IOException {
         byte[] buffer = new byte[BUFFER];
         try (from;
                 to) {
@@ -90,21 +113,30 @@ final class CountingRelay implements AutoCloseable {
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
                 messages.incrementAndGet();
                 bytes.addAndGet(length);
-                out.write(buffer, 0, length);
+                if (lag.isZero()) {
+                    out.write(buffer, 0, length);
+                } else {
+                    byte[] message = Arrays.copyOf(buffer, length);
+                    timer.schedule(untilClosed(() -> out.write(message)), lag.toNanos(), TimeUnit.NANOSECONDS);
+                }
             }
         }
     }
 
     private static void daemon(Copying work) {
-        Thread thread = new Thread(() -> {
+        Thread thread = new Thread(untilClosed(work));
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private static Runnable untilClosed(Copying work) {
+        return () -> {
             try {
                 work.run();
             } catch (IOException closed) {
                 // The client or the server has closed its connection, which ends this direction.
             }
-        });
-        thread.setDaemon(true);
-        thread.start();
+        };
     }
 
     private interface Copying {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A load on a lock service: threads acquire and release without pause, each its own lock or all the same lock.
+ * A load on a lock service: threads acquire and release, each its own lock or all the same lock.
  *
  * <p>Each line of the standard input asks for a {@link CycleTurn}, and is answered with a line of JSON.
  * So the JVM stays warm while other services have their turns.
@@ -34,16 +34,16 @@ public final class CycleLoad {
     private static final long PATIENCE_SECONDS = 30;
 
     private final String serviceName;
-    private final LockService service;
+    private final Connections connections;
 
     /** The processes whose processor time is reported, including their children; 0 = none. */
     private final List<Long> serverPids;
 
     private final String run = Long.toString(System.currentTimeMillis(), 36);
 
-    private CycleLoad(String serviceName, LockService service, List<Long> serverPids) {
+    private CycleLoad(String serviceName, Connections connections, List<Long> serverPids) {
         this.serviceName = serviceName;
-        this.service = service;
+        this.connections = connections;
         this.serverPids = serverPids;
     }
 
@@ -58,8 +58,10 @@ public final class CycleLoad {
                     .toList();
             given.finish();
             return () -> {
-                try (LockService service = LockService.open(name, address)) {
-                    return new CycleLoad(name, service, serverPids).runTurns();
+                try (Connections connections = new Connections(name, address)) {
+                    // A wrong address fails before the first turn.
+                    var unused = connections.at(0);
+                    return new CycleLoad(name, connections, serverPids).runTurns();
                 }
             };
         });
@@ -75,6 +77,7 @@ public final class CycleLoad {
 
     private Result measure(CycleTurn turn) throws IOException, InterruptedException {
         Baton baton = turn.names() == Names.ONE ? new Baton() : null;
+        LockService service = connections.at(turn.distanceMillis());
         List<ThreadLock> locks = new ArrayList<>();
         try {
             for (int i = 0; i < turn.threads(); i++) {
@@ -91,7 +94,7 @@ public final class CycleLoad {
             throws IOException, InterruptedException {
         List<CycleThread> threads = new ArrayList<>();
         for (ThreadLock lock : locks) {
-            threads.add(new CycleThread(threads.size(), lock, baton));
+            threads.add(new CycleThread(threads.size(), lock, baton, turn.workMillis()));
         }
         CycleWindow window = CycleWindow.after(turn.settleMillis(), turn.measureMillis());
         CountDownLatch ended = new CountDownLatch(threads.size());

@@ -13,8 +13,10 @@ final class CycleThread {
     private final int number;
     private final ThreadLock lock;
     private final @Nullable Baton baton;
+    private final long workMillis;
 
-    CycleThread(int number, ThreadLock lock, @Nullable Baton baton) {
+    CycleThread(int number, ThreadLock lock, @Nullable Baton baton, long workMillis) {
+        this.workMillis = workMillis;
         this.number = number;
         this.lock = lock;
         this.baton = baton;
@@ -31,7 +33,8 @@ final class CycleThread {
             lock.acquire();
             long got = System.nanoTime();
             long handOff = baton == null ? -1 : baton.taken(number, asked, got);
-            long given = baton == null ? got : baton.released(number);
+            work();
+            long given = baton == null ? System.nanoTime() : baton.released(number);
             lock.release();
             end = System.nanoTime();
             if (window.contains(end)) {
@@ -41,6 +44,13 @@ final class CycleThread {
                     handOffs.recordValue(handOff);
                 }
             }
+            work();
+        }
+    }
+
+    private void work() throws InterruptedException {
+        if (workMillis > 0) {
+            Thread.sleep(workMillis);
         }
     }
 }

@@ -5,11 +5,15 @@ import io.claviger.lab.Arguments;
 /**
  * One measurement of {@link CycleLoad}.
  *
+ * @param workMillis how long a thread sleeps after each call, as if it did other work
+ * @param distanceMillis how much longer each round trip to the server takes
  * @param settleMillis how long the load runs before the measurement
  * @param measureMillis the length of the measurement
  */
-record CycleTurn(Names names, int threads, long settleMillis, long measureMillis) {
-    static final String USAGE = "names=own|one [threads=16] [settle=200] [measure=500]; times in ms";
+record CycleTurn(
+        Names names, int threads, long workMillis, long distanceMillis, long settleMillis, long measureMillis) {
+    static final String USAGE =
+            "names=own|one [threads=16] [work=0] [distance=0] [settle=200] [measure=500]; times in ms";
 
     /** The lock names that the threads use. */
     enum Names {
@@ -29,6 +33,8 @@ record CycleTurn(Names names, int threads, long settleMillis, long measureMillis
         CycleTurn turn = new CycleTurn(
                 names(given.text("names")),
                 (int) given.number("threads", 16, 1, 10_000),
+                given.number("work", 0, 0, 1_000),
+                given.number("distance", 0, 0, 1_000),
                 given.number("settle", 200, 0, 600_000),
                 given.number("measure", 500, 1, 600_000));
         given.finish();

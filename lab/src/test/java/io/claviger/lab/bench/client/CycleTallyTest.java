@@ -49,7 +49,7 @@ class CycleTallyTest {
     void aThreadCyclesUntilTheWindowIsOver() throws InterruptedException {
         AtomicInteger held = new AtomicInteger();
         AtomicInteger cycles = new AtomicInteger();
-        CycleThread thread = new CycleThread(0, new CountedLock(held, cycles), new Baton());
+        CycleThread thread = new CycleThread(0, new CountedLock(held, cycles), new Baton(), 0);
         thread.run(CycleWindow.after(0, 500));
         assertThat(held).hasValue(0);
         assertThat(thread.cycles()).isPositive().isLessThanOrEqualTo(cycles.get());
@@ -58,8 +58,8 @@ class CycleTallyTest {
 
     @Test
     void threadsAreAddedUpAndCompared() {
-        CycleThread slow = new CycleThread(0, new CountedLock(), null);
-        CycleThread fast = new CycleThread(1, new CountedLock(), null);
+        CycleThread slow = new CycleThread(0, new CountedLock(), null, 0);
+        CycleThread fast = new CycleThread(1, new CountedLock(), null, 0);
         slow.releases.recordValueWithCount(1_000, 10);
         fast.releases.recordValueWithCount(2_000, 15);
         CycleTally tally = CycleTally.of(List.of(slow, fast));
@@ -75,8 +75,8 @@ class CycleTallyTest {
 
     @Test
     void aThreadThatGotNothingMakesNoNumberOfFairness() {
-        CycleThread starved = new CycleThread(0, new CountedLock(), null);
-        CycleThread fed = new CycleThread(1, new CountedLock(), null);
+        CycleThread starved = new CycleThread(0, new CountedLock(), null, 0);
+        CycleThread fed = new CycleThread(1, new CountedLock(), null, 0);
         fed.releases.recordValue(1);
         Result line = new Result();
         CycleTally.of(List.of(starved, fed)).describeHandOffs(line, 1, new Baton());

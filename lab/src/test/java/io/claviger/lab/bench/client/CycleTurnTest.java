@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 class CycleTurnTest {
     @Test
     void aMissingSettingHasItsDefault() {
-        assertThat(CycleTurn.parse("names=own")).isEqualTo(new CycleTurn(Names.OWN, 16, 200, 500));
+        assertThat(CycleTurn.parse("names=own")).isEqualTo(new CycleTurn(Names.OWN, 16, 0, 0, 200, 500));
     }
 
     @Test
     void everySettingIsRead() {
-        assertThat(CycleTurn.parse("names=one threads=8 settle=1 measure=2"))
-                .isEqualTo(new CycleTurn(Names.ONE, 8, 1, 2));
+        assertThat(CycleTurn.parse("names=one threads=8 work=3 distance=4 settle=1 measure=2"))
+                .isEqualTo(new CycleTurn(Names.ONE, 8, 3, 4, 1, 2));
     }
 
     @Test
