@@ -57,6 +57,35 @@
     <copy todir="${distribution}/lib" flatten="true">
       <resources refid="jars"/>
     </copy>
+    <!-- The same classes with a short class path, see TableLibraryLoader.java. CliArchitectureTest keeps the everyday commands within it.
+         The declarations of the other commands name classes of the server and of DynamoDB. They are read to judge a variable. -->
+    <property name="commands.jar" value="${distribution}/lib/claviger-commands.jar"/>
+    <manifestclasspath property="commands.path" jarfile="${commands.jar}">
+      <classpath>
+        <sort>
+          <fileset dir="${distribution}/lib">
+            <include name="claviger-core-*"/>
+            <include name="claviger-client-*"/>
+            <include name="claviger-dynamodb-*"/>
+            <include name="claviger-postgresql-*"/>
+            <include name="claviger-server-*"/>
+            <include name="cron-utils-*"/>
+            <include name="gson-*"/>
+            <include name="picocli-*"/>
+            <include name="postgresql-*"/>
+            <include name="slf4j-api-*"/>
+            <include name="snakeyaml-engine-*"/>
+          </fileset>
+        </sort>
+      </classpath>
+    </manifestclasspath>
+    <!-- A time without a zone gives the same bytes everywhere. -->
+    <jar destfile="${commands.jar}" modificationtime="2000-01-01T00:00:00">
+      <zipfileset src="${project.build.directory}/${project.artifactId}-${project.version}.jar" excludes="META-INF/**"/>
+      <manifest>
+        <attribute name="Class-Path" value="${commands.path}"/>
+      </manifest>
+    </jar>
     <copy todir="${distribution}">
       <fileset dir="src/dist"/>
       <filterset>

@@ -1,10 +1,10 @@
 package io.claviger.cli;
 
+import io.claviger.cli.command.DynamoLibrary;
 import io.claviger.cli.ldlm.LdlmLock;
 import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.Lynk;
 import io.claviger.cli.output.ProgramName;
-import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.NetworkSettings;
 import io.claviger.cli.process.Supervisor;
@@ -42,7 +42,7 @@ public final class Main {
             case "ldlm-server" -> System.exit(LdlmServer.run(args, System.getenv()));
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
             case "lynk" -> {
-                QuietLogs.installForTables();
+                DynamoLibrary.disableLogs();
                 Exit.with(Lynk.run(args));
             }
             default -> Exit.with(ClavigerCommand.run(args));

@@ -1,7 +1,9 @@
 package io.claviger.cli;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -14,6 +16,10 @@ import org.junit.jupiter.api.Test;
 class CliArchitectureTest {
     private static final String[] SHARED = {"..cli.command", "..cli.options", "..cli.output", "..cli.process"};
 
+    private static final String[] EVERYDAY = {
+        "..cli.run", "..cli.once", "..cli.kv", "..cli.admin", "..cli.watch", "..cli.top"
+    };
+
     private static final JavaClasses CLI = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("io.claviger.cli");
@@ -21,6 +27,31 @@ class CliArchitectureTest {
     @Test
     void packagesFormNoCycle() {
         slices().matching("io.claviger.(**)").should().beFreeOfCycles().check(CLI);
+    }
+
+    /** The launcher gives these commands only the libraries that {@code distribution.xml} names for {@code claviger-commands.jar}. */
+    @Test
+    void everydayCommandsNeedOnlyTheShortClassPath() {
+        classes()
+                .that(resideInAnyPackage(SHARED).or(resideInAnyPackage(EVERYDAY)))
+                .and()
+                .doNotHaveSimpleName("DynamoLibrary")
+                .should()
+                .onlyDependOnClassesThat(resideInAnyPackage(
+                                "java..",
+                                "javax..",
+                                "sun..",
+                                "org.jspecify..",
+                                "picocli..",
+                                "com.cronutils..",
+                                "com.google.gson..",
+                                "org.snakeyaml..")
+                        .or(resideInAnyPackage(SHARED))
+                        .or(resideInAnyPackage(EVERYDAY))
+                        .or(resideInAPackage("io.claviger..")
+                                .and(resideOutsideOfPackages(
+                                        "io.claviger.cli..", "..dynamodb..", "..ldlm..", "..server.."))))
+                .check(CLI);
     }
 
     @Test

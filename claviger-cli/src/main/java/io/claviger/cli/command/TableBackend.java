@@ -3,16 +3,13 @@ package io.claviger.cli.command;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.QuietLogs;
-import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
-import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** A DynamoDB table. */
 final class TableBackend extends Backend {
@@ -30,8 +27,6 @@ final class TableBackend extends Backend {
     private static final int GRACES_PER_LEASE = 3;
 
     private static final String FOR_SERVERS = "is only for a server, not for a DynamoDB table";
-
-    private @Nullable DynamoConfig parsed;
 
     TableBackend(String typed, String url) {
         super(typed, url);
@@ -54,30 +49,18 @@ final class TableBackend extends Backend {
 
     @Override
     LockClient open(Connection connection, Consumer<String> refusals) {
-        QuietLogs.installForTables();
         refuseOptionsOfServers(connection);
-        DynamoConfig config = parsed();
-        DynamoConfig.Builder builder = config.toBuilder()
-                .program(connection.program())
-                .warnings(line -> System.err.println(connection.program() + ": WARNING: " + TerminalText.of(line)));
-        connection.options().label.ifPresent(builder::label);
+        TableLibrary tables = TableLibraryLoader.LIBRARY;
+        Optional<Duration> inUrl;
         try {
-            connection.options().connectTimeout.ifPresent(builder::connectTimeout);
+            inUrl = tables.lease(url());
         } catch (IllegalArgumentException e) {
-            throw new BadOptionException("--connect-timeout", "is invalid: " + e.getMessage());
+            throw badUrl("is not a valid URL: " + e.getMessage());
         }
-        return builder.lease(lease(connection, config)).build().connect();
-    }
-
-    private synchronized DynamoConfig parsed() {
-        if (parsed == null) {
-            try {
-                parsed = DynamoConfig.parse(url());
-            } catch (IllegalArgumentException e) {
-                throw badUrl("is not a valid URL: " + e.getMessage());
-            }
-        }
-        return parsed;
+        Optional<Duration> lease =
+                connection.lease().isPresent() ? Optional.empty() : Optional.of(lease(connection, inUrl));
+        ConnectionOptions options = connection.options();
+        return tables.connect(url(), connection.program(), options.label, options.connectTimeout, lease);
     }
 
     private static void refuseOptionsOfServers(Connection connection) {
@@ -102,16 +85,11 @@ final class TableBackend extends Backend {
      * Returns the lease of the locks. It must be longer than the grace, so that a command can end while the lock is
      * held. If neither an option nor the URL sets the lease, the default depends on the grace.
      */
-    private static Duration lease(Connection connection, DynamoConfig config) {
-        Duration lease = config.lease();
-        if (connection.lease().isPresent()) {
-            return lease;
-        }
+    private static Duration lease(Connection connection, Optional<Duration> inUrl) {
         Duration grace = connection.grace().orElse(Duration.ZERO);
-        if (lease.equals(DynamoConfig.DEFAULT_LEASE)) {
-            Duration wished = grace.multipliedBy(GRACES_PER_LEASE);
-            lease = Collections.max(List.of(LEASE, Collections.min(List.of(wished, LockOptions.MAX_LEASE))));
-        }
+        Duration wished = grace.multipliedBy(GRACES_PER_LEASE);
+        Duration lease =
+                inUrl.orElse(Collections.max(List.of(LEASE, Collections.min(List.of(wished, LockOptions.MAX_LEASE)))));
         if (!Connection.isEnoughLease(lease, grace)) {
             throw new BadOptionException(
                     "--grace",

@@ -1,7 +1,5 @@
 package io.claviger.cli.output;
 
-import io.netty.util.internal.logging.InternalLoggerFactory;
-import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.util.logging.LogManager;
 
 /**
@@ -31,14 +29,5 @@ public final class QuietLogs {
             System.setProperty(VERBOSITY, "ERROR");
             System.setProperty(PROVIDER, NONE);
         }
-    }
-
-    /**
-     * Also disables the logs of the Netty in the AWS SDK, which would use slf4j. Call this method before the SDK is
-     * used.
-     */
-    public static void installForTables() {
-        install();
-        InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     }
 }

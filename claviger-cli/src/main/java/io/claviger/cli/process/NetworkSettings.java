@@ -60,7 +60,7 @@ public final class NetworkSettings {
         System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", CACHE_SECONDS);
         System.getProperties().putIfAbsent("sun.net.inetaddr.negative.ttl", CACHE_SECONDS);
         // Security.setProperty would search all jars for a logger, which slows the start.
-        File overrides = new File(new File(System.getProperty("java.class.path")).getParent(), "java.security");
+        File overrides = new File(Distribution.lib(), "java.security");
         if (overrides.isAbsolute() && overrides.isFile()) {
             System.getProperties().putIfAbsent("java.security.properties", overrides.getPath());
         }

@@ -2,9 +2,9 @@ package io.claviger.cli.table;
 
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
+import io.claviger.cli.command.DynamoLibrary;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
@@ -33,7 +33,7 @@ abstract class TableAction extends CliCommand {
                 DynamoTables.builder().warnings(line -> complain("WARNING: " + TerminalText.of(line)));
         service.region.ifPresent(region -> region(builder, region));
         service.endpointUrl.ifPresent(url -> endpoint(builder, url));
-        QuietLogs.installForTables();
+        DynamoLibrary.disableLogs();
         return builder.open();
     }
 

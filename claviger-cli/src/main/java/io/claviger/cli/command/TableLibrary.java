@@ -1,0 +1,23 @@
+package io.claviger.cli.command;
+
+import io.claviger.LockClient;
+import java.time.Duration;
+import java.util.Optional;
+
+/** What {@link TableBackend} needs of {@code claviger-dynamodb}, which may be in another class loader. */
+public interface TableLibrary {
+    /**
+     * Returns the lease of a URL; empty if it is the default.
+     *
+     * @throws IllegalArgumentException if the URL is invalid
+     */
+    Optional<Duration> lease(String url);
+
+    /** Opens a client for a valid URL, whose options count where an argument is empty. <b>Blocks</b> until the table answers. */
+    LockClient connect(
+            String url,
+            String program,
+            Optional<String> label,
+            Optional<Duration> connectTimeout,
+            Optional<Duration> lease);
+}

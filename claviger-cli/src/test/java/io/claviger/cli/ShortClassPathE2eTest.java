@@ -1,0 +1,57 @@
+package io.claviger.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.output.ProgramName;
+import io.claviger.testkit.internal.FreePorts;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs commands with the class path that the launcher of a package gives them. */
+@Tag("full") // starts programs in each test
+class ShortClassPathE2eTest {
+    private static Program.Result claviger(Map<String, String> environment, String... args) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-D" + ProgramName.PROPERTY + "=claviger",
+                "-cp",
+                System.getProperty("claviger.distribution") + "/lib/claviger-commands.jar",
+                Main.class.getName()));
+        command.addAll(List.of(args));
+        return Program.start(environment, command).await();
+    }
+
+    @Test
+    void aTableWorks_althoughTheLauncherHasNotSeenItsUrl() throws Exception {
+        InJvm create =
+                InJvm.start(new ClientOpener(), Emulated.here(), "table", "create", "--layout=dynalock", "short-path");
+        assertThat(create.status()).as(create.err()).isZero();
+
+        String url = "--url=" + Emulated.url("short-path") + "&layout=dynalock";
+        assertThat(claviger(Emulated.environment(), "run", url, "--once-per=* * * * *", "job", "--", "echo", "ran"))
+                .isEqualTo(new Program.Result(0, "ran\n", ""));
+    }
+
+    @Test
+    void anUnknownSchemeIsOneLine() throws Exception {
+        Program.Result result = claviger(Map.of(), "run", "--url=redis://lock1", "job", "--", "true");
+
+        assertThat(result.err()).contains("is not a server").hasLineCount(1);
+    }
+
+    @Test
+    void anUnknownVariableIsComparedWithTheOptionsOfAllCommands() throws Exception {
+        String url = "--url=postgresql://nobody@127.0.0.1:" + FreePorts.next() + "/none";
+
+        Program.Result result = claviger(Map.of("CLAVIGER_DATA_DIRS", "x"), "ls", url, "--connect-timeout=100ms");
+
+        assertThat(result.err()).contains("CLAVIGER_DATA_DIRS", "/none").hasLineCount(2);
+        assertThat(result.status()).isEqualTo(125);
+    }
+}
