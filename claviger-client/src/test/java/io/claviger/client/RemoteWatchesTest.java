@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Capability;
 import io.claviger.Lease;
+import io.claviger.LockChange;
 import io.claviger.Watch;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.election.Leader;
@@ -76,6 +77,21 @@ class RemoteWatchesTest extends VirtualFixture {
         network.restart();
         passSeconds(2);
         assertThat(seen).containsExactly("[]", "away 1", "away 30", "[]");
+    }
+
+    @Test
+    void W3_aSnapshotOfAFormerStateIsNotShared() {
+        var unused = take(b, "lock");
+        a.locks.watchPrefix(
+                "",
+                change -> seen.add(
+                        ((LockChange.Snapshot) change).holders().keySet().toString()));
+        network.settle();
+
+        network.restart();
+        passSeconds(2);
+
+        assertThat(seen).containsExactly("[lock]", "[]");
     }
 
     @Test

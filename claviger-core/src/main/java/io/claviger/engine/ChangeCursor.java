@@ -22,7 +22,7 @@ public final class ChangeCursor {
 
     final long number;
     final Selection selection;
-    private final ChangeLog log;
+    final ChangeLog log;
     private final Runnable wake;
     private long position;
     private boolean waits;

@@ -30,10 +30,11 @@ public final class WatchSnapshot {
         this.maxAgeNanos = Math.max(TOLERATED_NANOS, shortestNanos / TOLERATED_PART);
     }
 
-    /** Moves this snapshot to the newest command. Returns false if it is outdated there. */
-    public boolean catchUp() {
+    /** Moves this snapshot to the newest command. Returns false if it is outdated there, or if the cursor belongs to another engine. */
+    public boolean catchUp(ChangeCursor reader) {
         ChangeRing ring = log.topicOf(selection).ring();
-        if (log.state().shownNanos - madeNanos > maxAgeNanos
+        if (reader.log != log
+                || log.state().shownNanos - madeNanos > maxAgeNanos
                 || !ring.isCompleteAfter(position)
                 || !ring.after(position, selection::contains).isEmpty()) {
             return false;

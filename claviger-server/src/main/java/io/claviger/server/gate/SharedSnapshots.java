@@ -1,5 +1,6 @@
 package io.claviger.server.gate;
 
+import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.Selection;
 import io.claviger.engine.WatchSnapshot;
 import java.lang.ref.WeakReference;
@@ -23,10 +24,11 @@ final class SharedSnapshots {
      */
     record Subject(Selection selection, long roles) {}
 
-    /** Returns a snapshot that is still right. */
-    Optional<WatchSnapshot> find(Subject subject) {
-        Optional<WatchSnapshot> found =
-                Optional.ofNullable(newest.get(subject)).map(WeakReference::get).filter(WatchSnapshot::catchUp);
+    /** Returns a snapshot that is still right for a cursor. */
+    Optional<WatchSnapshot> find(Subject subject, ChangeCursor reader) {
+        Optional<WatchSnapshot> found = Optional.ofNullable(newest.get(subject))
+                .map(WeakReference::get)
+                .filter(snapshot -> snapshot.catchUp(reader));
         if (found.isEmpty()) {
             newest.remove(subject);
         }

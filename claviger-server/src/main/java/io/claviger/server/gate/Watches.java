@@ -281,7 +281,7 @@ public final class Watches {
         }
 
         private Optional<Response.OfWatch> answerWithSnapshot(ChangeCursor from, Predicate<String> visible) {
-            Optional<WatchSnapshot> found = snapshots.find(subject());
+            Optional<WatchSnapshot> found = snapshots.find(subject(), from);
             if (found.isEmpty()) {
                 boolean scans = selection.ofLocks() && selection.isPrefix();
                 if (scans && !turns.mayScan(this)) {
