@@ -1,12 +1,10 @@
 package io.claviger.engine;
 
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The position of a watch in a {@link ChangeLog}. It has no queue, so a slow watcher takes no more memory than a quick one (W4).
@@ -26,6 +24,7 @@ public final class ChangeCursor {
     private final Runnable wake;
     private long position;
     private boolean waits;
+    private @Nullable Rehearsal rehearsal;
 
     ChangeCursor(ChangeLog log, long number, Selection selection, long position, Runnable wake) {
         this.log = log;
@@ -47,6 +46,7 @@ public final class ChangeCursor {
         }
         waits = false;
         position = NO_POSITION;
+        rehearsal = null;
     }
 
     /**
@@ -55,7 +55,7 @@ public final class ChangeCursor {
      * @param visible selects the names that the watcher may see
      * @return empty if a snapshot is needed, and exceeds {@link SnapshotSize}
      */
-    public Optional<ChangeBatch> read(Predicate<String> visible) {
+    public Optional<ChangeBatch> read(KeyFilter<String> visible) {
         Optional<ChangeBatch> batch =
                 changes(visible).or(() -> snapshot(visible).map(WatchSnapshot::batch));
         batch.ifPresentOrElse(this::advance, this::reset);
@@ -72,6 +72,7 @@ public final class ChangeCursor {
     /** Moves this cursor behind a batch that was made for it since the newest command. */
     public void advance(ChangeBatch batch) {
         position = batch.position();
+        rehearsal = null;
         if (!waits && position == log.state().lastIndex) {
             waits = true;
             log.topicOf(selection).waiting().add(this);
@@ -123,50 +124,72 @@ public final class ChangeCursor {
         return slot.change;
     }
 
-    /** Makes a snapshot without moving this cursor; empty if it exceeds {@link SnapshotSize}. For a prefix of locks, this reads all names. */
-    public Optional<WatchSnapshot> snapshot(Predicate<String> visible) {
-        Predicate<String> names = name -> selection.contains(name) && visible.test(name);
+    /**
+     * Makes a short step to sort the locks that the snapshot of a prefix will read. Returns true if it can be made quickly now.
+     * Commands may be applied between the steps.
+     */
+    public boolean prepareSnapshot(KeyFilter<String> visible) {
+        if (rehearsal == null) {
+            rehearsal = new Rehearsal(Walk.ofNames(log.state().sortedLocks, selection.name(), "", visible));
+        }
+        boolean isReady = rehearsal.advance();
+        if (isReady) {
+            rehearsal = null;
+        }
+        return isReady;
+    }
+
+    /** Reads the names of a snapshot, and keeps nothing. */
+    private static final class Rehearsal {
+        private final Walk<String, LockState> walk;
+        private int names;
+
+        Rehearsal(Walk<String, LockState> walk) {
+            this.walk = walk;
+        }
+
+        boolean advance() {
+            return walk.advance(lock -> ++names <= SnapshotSize.MAX_ENTRIES);
+        }
+    }
+
+    /** Makes a snapshot without moving this cursor; empty if it exceeds {@link SnapshotSize}. */
+    public Optional<WatchSnapshot> snapshot(KeyFilter<String> visible) {
         SnapshotSize size = new SnapshotSize();
         List<Change> entries = new ArrayList<>();
-        Consumer<Change> add = entry -> {
+        Predicate<Change> add = entry -> {
             size.add(entry.textLength() + entry.valueLength());
-            if (size.fits()) {
-                entries.add(entry);
-            }
+            return size.fits() && entries.add(entry);
         };
+        MachineState state = log.state();
         if (selection.ofLocks()) {
-            forEachHolder(name -> size.fits() && names.test(name), add);
-            entries.sort(Comparator.comparing(Change::name));
+            visitSelected(state.sortedLocks, visible, lock -> visitHolders(lock, add));
         } else {
-            forEachRecord(names, size, add);
+            Queries queries = new Queries(state);
+            visitSelected(state.records, visible, record -> add.test(new Change.Put(queries.view(record))));
         }
         return size.fits() ? Optional.of(new WatchSnapshot(log, selection, entries)) : Optional.empty();
     }
 
-    private void forEachHolder(Predicate<String> names, Consumer<Change> action) {
-        Consumer<LockState> visit = lock -> {
-            if (names.test(lock.name)) {
-                Rings.forEach(lock.holders, claim -> claim.lockNext, claim -> action.accept(log.grantOf(claim)));
-            }
-        };
+    private <E> void visitSelected(Ordered<String, E> all, KeyFilter<String> visible, Predicate<E> visitor) {
         if (selection.isPrefix()) {
-            log.state().locks.forEach(visit);
-        } else {
-            Optional.ofNullable(log.state().locks.find(selection.name())).ifPresent(visit);
+            Walk.ofNames(all, selection.name(), "", visible).finish(visitor);
+            return;
+        }
+        E only = all.find(selection.name());
+        if (only != null && visible.test(selection.name())) {
+            var unused = visitor.test(only);
         }
     }
 
-    private void forEachRecord(Predicate<String> names, SnapshotSize size, Consumer<Change> action) {
-        Queries queries = new Queries(log.state());
-        for (Iterator<RecordState> records = log.state().records.from(selection.name());
-                records.hasNext() && size.fits(); ) {
-            RecordState record = records.next();
-            if (!selection.contains(record.key)) {
-                return;
+    /** Returns false if the visitor has stopped. */
+    private boolean visitHolders(LockState lock, Predicate<Change> visitor) {
+        for (Claim holder = lock.holders; holder != null; ) {
+            if (!visitor.test(log.grantOf(holder))) {
+                return false;
             }
-            if (names.test(record.key)) {
-                action.accept(new Change.Put(queries.view(record)));
-            }
+            holder = holder.lockNext == lock.holders ? null : holder.lockNext;
         }
+        return true;
     }
 }

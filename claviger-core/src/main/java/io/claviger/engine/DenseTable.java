@@ -1,5 +1,6 @@
 package io.claviger.engine;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -115,6 +116,12 @@ abstract class DenseTable<E> {
         for (int position = 1; position <= size; position++) {
             action.accept(at(position));
         }
+    }
+
+    /** Returns the elements in the order of {@link #forEach}. It copies only references, which is quick even for a large table. */
+    @SuppressWarnings({"unchecked", "NullAway", "NonApiType"}) // see at(); a caller trims the list
+    final ArrayList<E> copy() {
+        return new ArrayList<>(Arrays.asList((E[]) Arrays.copyOfRange(elements, 1, size + 1)));
     }
 
     private int matchFrom(int start, int hash) {

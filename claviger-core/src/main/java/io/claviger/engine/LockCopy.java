@@ -32,11 +32,7 @@ public final class LockCopy {
     LockCopy(MachineState state, boolean contended) {
         this.state = state;
         this.contended = contended;
-        this.locks = new ArrayList<>();
-        if (!contended || state.waiters > 0) {
-            locks = new ArrayList<>(state.locks.size());
-            state.locks.forEach(locks::add);
-        }
+        this.locks = !contended || state.waiters > 0 ? state.locks.copy() : List.of();
     }
 
     /** Copies some more names. Returns whether the copy is complete. */

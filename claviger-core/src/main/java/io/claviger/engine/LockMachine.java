@@ -9,7 +9,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * The engine: a pure step function over the state of all locks and sessions. Two engines that apply the same
@@ -355,21 +354,24 @@ public final class LockMachine {
     }
 
     /**
-     * Returns a page of the names in use, in the order of their UTF-16 code units. A page can take O(names) time, and
-     * all pages of a listing together take O(names log names).
+     * Starts the search for a page of the names in use, in the order of their UTF-16 code units. The first page of a listing can
+     * take O(names) time, and all its pages together take O(names log names).
      *
      * @param prefix the start of the names; empty for all names
      * @param after the last name of the previous page; empty for the first page
      * @param limit the maximum number of names
+     * @param maxHolders the maximum number of holders for each name
      * @param maxWaiters the maximum number of waiters for each name
      */
-    public List<LockView> locks(String prefix, String after, int limit, int maxWaiters) {
-        return new Queries(state).locks(prefix, after, limit, maxWaiters);
+    public PageSearch<LockView> searchLocks(
+            String prefix, String after, KeyFilter<String> names, int limit, int maxHolders, int maxWaiters) {
+        return new Queries(state).locks(prefix, after, names, limit, maxHolders, maxWaiters);
     }
 
-    /** Returns a page like the other method, of the names that a filter accepts. Each page takes O(names) time. */
-    public List<LockView> locks(String prefix, String after, Predicate<String> names, int limit, int maxWaiters) {
-        return new Queries(state).locks(prefix, after, names, limit, maxWaiters);
+    /** Returns a page like {@link #searchLocks} at once, with all holders. */
+    public List<LockView> locks(String prefix, String after, int limit, int maxWaiters) {
+        return searchLocks(prefix, after, KeyFilter.all(), limit, Integer.MAX_VALUE, maxWaiters)
+                .finish();
     }
 
     /** Returns the live sessions, in the order of their ids. */
@@ -378,12 +380,23 @@ public final class LockMachine {
     }
 
     /**
-     * Returns a page of the live sessions, in the order of their ids as unsigned numbers. It costs as much as a page of names.
+     * Starts the search for a page of the live sessions, in the order of their ids as unsigned numbers. It costs as much as a page of
+     * names.
      *
      * @param after the last id of the previous page; 0 for the first page
      */
-    public List<SessionView> sessions(long after, int limit) {
+    public PageSearch<SessionView> searchSessions(long after, int limit) {
         return new Queries(state).sessions(after, limit);
+    }
+
+    /** Starts a copy of the live sessions that is made in short steps. */
+    public SessionCopy startSessionCopy() {
+        return new SessionCopy(state);
+    }
+
+    /** Returns the session with the most grants and waiters; empty if there is no session. Takes O(sessions) time. */
+    public Optional<SessionView> sessionWithMostClaims() {
+        return new Queries(state).sessionWithMostClaims();
     }
 
     /** Returns the position of a waiter in its queue, 1 for the next to be granted; empty if the key does not wait. */
@@ -403,7 +416,7 @@ public final class LockMachine {
 
     /**
      * Returns a page of the records, in the order of the code points of their keys. The page ends before the record
-     * with which its size would exceed {@code maxBytes}, but it contains at least one record. Takes O(page) time and
+     * with which its size would exceed {@code maxBytes}, but it contains at least one record. Takes O(limit) time and
      * memory.
      *
      * @param prefix the start of the keys; empty for all records
@@ -412,12 +425,14 @@ public final class LockMachine {
      * @param maxBytes the maximum size of the records, as in {@link Limits#MAX_RECORD_BYTES}
      */
     public List<RecordView> records(String prefix, String after, int limit, long maxBytes) {
-        return records(prefix, after, key -> true, limit, maxBytes);
+        return searchRecords(prefix, after, KeyFilter.all(), limit)
+                .finish(RecordView::bytes, maxBytes)
+                .elements();
     }
 
-    /** Returns a page like the other method, of the keys that a filter accepts. It also takes time for each other key. */
-    public List<RecordView> records(String prefix, String after, Predicate<String> keys, int limit, long maxBytes) {
-        return new Queries(state).records(prefix, after, keys, limit, maxBytes);
+    /** Starts the search for a page like that of {@link #records}, of the keys that a filter accepts. */
+    public PageSearch<RecordView> searchRecords(String prefix, String after, KeyFilter<String> keys, int limit) {
+        return new Queries(state).records(prefix, after, keys, limit);
     }
 
     /**

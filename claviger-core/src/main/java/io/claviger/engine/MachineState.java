@@ -20,8 +20,8 @@ final class MachineState {
     final Tables.ByName locks;
     final Tables.ByKey claims;
     final Tables.ById sessions;
-    final SortedWindows<String, LockState> sortedLocks;
-    final SortedWindows<Long, SessionState> sortedSessions;
+    final Orders.ByName sortedLocks;
+    final Orders.ById sortedSessions;
     final DeadlineHeap deadlines = new DeadlineHeap();
     final Actors actors = new Actors();
     final Records records = new Records();
@@ -80,8 +80,8 @@ final class MachineState {
         this.locks = new Tables.ByName(hash);
         this.claims = new Tables.ByKey(hash);
         this.sessions = new Tables.ById(hash);
-        this.sortedLocks = new SortedWindows<>(locks, lock -> lock.name, String::compareTo);
-        this.sortedSessions = new SortedWindows<>(sessions, session -> session.id, Long::compareUnsigned);
+        this.sortedLocks = new Orders.ByName(locks, hash);
+        this.sortedSessions = new Orders.ById(sessions, hash);
         this.lastIndex = start;
         this.lastToken = start;
     }

@@ -3,11 +3,9 @@ package io.claviger.engine;
 import io.claviger.engine.LockView.ClaimView;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the state of the engine without changing it. */
@@ -52,40 +50,27 @@ final class Queries {
         return oldest;
     }
 
-    List<LockView> locks(String prefix, String after, int limit, int maxWaiters) {
-        boolean within = after.compareTo(prefix) >= 0;
-        return state
-                .sortedLocks
-                .page(within ? after : prefix, !within, lock -> lock.name.startsWith(prefix), limit)
-                .stream()
-                .map(lock -> view(lock, Integer.MAX_VALUE, maxWaiters))
-                .toList();
+    PageSearch<LockView> locks(
+            String prefix, String after, KeyFilter<String> names, int limit, int maxHolders, int maxWaiters) {
+        return new PageSearch<>(
+                Walk.ofNames(state.sortedLocks, prefix, after, names),
+                limit,
+                lock -> view(lock, maxHolders, maxWaiters));
     }
 
-    List<LockView> locks(String prefix, String after, Predicate<String> names, int limit, int maxWaiters) {
-        TreeMap<String, LockState> first = new TreeMap<>();
-        state.locks.forEach(lock -> {
-            if (lock.name.startsWith(prefix) && lock.name.compareTo(after) > 0 && names.test(lock.name)) {
-                first.put(lock.name, lock);
-                if (first.size() > limit) {
-                    first.pollLastEntry();
-                }
-            }
-        });
-        return first.values().stream()
-                .map(lock -> view(lock, Integer.MAX_VALUE, maxWaiters))
-                .toList();
+    PageSearch<SessionView> sessions(long after, int limit) {
+        return new PageSearch<>(new Walk<>(state.sortedSessions, KeyFilter.all(), after, false), limit, this::view);
     }
 
-    List<SessionView> sessions(long after, int limit) {
-        return state.sortedSessions.page(after, false, session -> true, limit).stream()
-                .map(this::view)
-                .toList();
+    Optional<SessionView> sessionWithMostClaims() {
+        return state.sessions.copy().stream()
+                .max(Comparator.<SessionState>comparingInt(session -> session.claimCount)
+                        .thenComparing(session -> session.id, Comparator.reverseOrder()))
+                .map(this::view);
     }
 
     List<SessionView> sessions() {
-        List<SessionState> all = new ArrayList<>(state.sessions.size());
-        state.sessions.forEach(all::add);
+        List<SessionState> all = state.sessions.copy();
         all.sort(Comparator.comparingLong(session -> session.id));
         return all.stream().map(this::view).toList();
     }
@@ -96,25 +81,8 @@ final class Queries {
         return record == null ? null : view(record);
     }
 
-    List<RecordView> records(String prefix, String after, Predicate<String> keys, int limit, long maxBytes) {
-        boolean within = Records.compare(after, prefix) >= 0;
-        Iterator<RecordState> records = within ? state.records.after(after) : state.records.from(prefix);
-        List<RecordView> page = new ArrayList<>();
-        long bytes = 0;
-        while (records.hasNext() && page.size() < limit) {
-            RecordState record = records.next();
-            if (!record.key.startsWith(prefix)) {
-                break;
-            }
-            if (keys.test(record.key)) {
-                bytes += record.size();
-                if (bytes > maxBytes && !page.isEmpty()) {
-                    break;
-                }
-                page.add(view(record));
-            }
-        }
-        return page;
+    PageSearch<RecordView> records(String prefix, String after, KeyFilter<String> keys, int limit) {
+        return new PageSearch<>(Walk.ofNames(state.records, prefix, after, keys), limit, this::view);
     }
 
     OptionalInt position(OwnerKey key) {
@@ -184,12 +152,17 @@ final class Queries {
     }
 
     private SessionView view(SessionState session) {
+        return view(session, state.shownNanos);
+    }
+
+    /** @param ageAtNanos the engine time up to which its age counts */
+    SessionView view(SessionState session, long ageAtNanos) {
         return new SessionView(
                 session.id,
                 session.kind,
                 session.label,
                 session.attachment,
-                state.shownNanos - session.openedNanos,
+                ageAtNanos - session.openedNanos,
                 left(session.deadlineNanos()),
                 session.claimCount);
     }

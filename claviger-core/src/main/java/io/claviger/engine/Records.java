@@ -1,19 +1,19 @@
 package io.claviger.engine;
 
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The records of the key-value store, in the order of the code points of their keys. This is also the order of their
  * UTF-8 bytes.
  */
-final class Records {
-    private final TreeMap<String, RecordState> byKey = new TreeMap<>(Records::compare);
+final class Records implements Ordered<String, RecordState> {
+    private final TreeMap<String, RecordState> byKey = new TreeMap<>(Records::compareKeys);
     private long bytes;
 
     /** The records under each prefix that {@link #under} was asked for. Not a part of the state. */
@@ -21,8 +21,8 @@ final class Records {
 
     private final Set<Integer> prefixLengths = new TreeSet<>();
 
-    @Nullable
-    RecordState find(String key) {
+    @Override
+    public @Nullable RecordState find(String key) {
         return byKey.get(key);
     }
 
@@ -79,21 +79,36 @@ final class Records {
         return byKey.values();
     }
 
-    /** Returns the records after a key, in order. A record with this key is not included. */
-    Iterator<RecordState> after(String after) {
-        return byKey.tailMap(after, false).values().iterator();
+    @Override
+    public String keyOf(RecordState record) {
+        return record.key;
     }
 
-    /** Returns the records from a key on, in order. A record with this key is included. */
-    Iterator<RecordState> from(String first) {
-        return byKey.tailMap(first, true).values().iterator();
+    @Override
+    public long costOf(RecordState record) {
+        return RecordState.size(record.key, Bytes.EMPTY);
+    }
+
+    @Override
+    public int compare(String one, String other) {
+        return compareKeys(one, other);
+    }
+
+    @Override
+    public boolean visit(String from, boolean inclusive, Budget budget, Predicate<RecordState> visitor) {
+        for (RecordState record : byKey.tailMap(from, inclusive).values()) {
+            if (!visitor.test(record)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**
      * Compares two keys by code points. Surrogates are greater than all other code units, because they encode the
      * greatest code points.
      */
-    static int compare(String a, String b) {
+    static int compareKeys(String a, String b) {
         int length = Math.min(a.length(), b.length());
         for (int i = 0; i < length; i++) {
             char left = a.charAt(i);

@@ -71,6 +71,11 @@ final class Tables {
             return hash.of(session.id);
         }
 
+        /** Returns false for a session that has ended, even if another one has its id now. */
+        boolean contains(SessionState session) {
+            return find(session.id) == session;
+        }
+
         @Nullable
         SessionState find(long id) {
             int code = hash.of(id);

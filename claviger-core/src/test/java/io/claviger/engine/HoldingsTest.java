@@ -119,10 +119,14 @@ class HoldingsTest {
             bench.acquire(1, name, number++);
             put(name, 1);
         }
-        assertThat(bench.machine().locks("b", "b1", name -> !name.endsWith("hidden"), 2, 0))
+        assertThat(bench.machine()
+                        .searchLocks("b", "b1", name -> !name.endsWith("hidden"), 2, 1, 0)
+                        .finish())
                 .extracting(LockView::name)
                 .containsExactly("b2", "b3");
-        assertThat(bench.machine().records("b", "b1", name -> !name.endsWith("hidden"), 2, Long.MAX_VALUE))
+        assertThat(bench.machine()
+                        .searchRecords("b", "b1", name -> !name.endsWith("hidden"), 2)
+                        .finish())
                 .extracting(RecordView::key)
                 .containsExactly("b2", "b3");
     }

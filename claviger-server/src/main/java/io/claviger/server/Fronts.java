@@ -108,7 +108,8 @@ final class Fronts implements Service {
                 gate::isShareFull,
                 guard.memory(),
                 guard.node().flatMap(NodeGuard::warning).stream().toList());
-        this.natives = new NativeSessions(gate, sessions::next, new OwnerKeys()::next, machineLoop, status);
+        this.natives = new NativeSessions(
+                gate, sessions::next, new OwnerKeys()::next, machineLoop, machine::afterOthers, status);
         this.ldlm = new LdlmSessions(gate, machine, sessions::next, new OwnerKeys()::next, config.ldlm());
     }
 

@@ -77,8 +77,7 @@ class ReferenceTest {
             HTTP requests in progress        | above %d KiB          | 1024    | server.http.route.HttpLimits#USUAL_BODY_BYTES
             HTTP requests in progress        | %d seconds            | 1       | server.http.route.HttpLimits#ENGINE
             ids of deleted                   | at most %,d           | 1       | server.requests.EndedRequests#MAX_ENTRIES
-            sorted parts                     | %d of each            | 1       | engine.SortedWindows#MAX_WINDOWS
-            sorted parts                     | 1/%d                  | 1       | engine.SortedWindows#WINDOWS_PER_TABLE
+            the order of                     | %d more               | 1       | engine.LazyOrder#SPARE_BYTES
             a page of                        | %d MiB                | 1048576 | server.wire.Questions#ANSWER_BYTES
             copies for searches              | above %d waiting      | 1       | server.admin.SharedCopy#MAX_WAITING
             history                          | %,d releases          | 1       | server.history.EventStore#MAX_EVENTS
@@ -100,12 +99,6 @@ class ReferenceTest {
         MemoryPlan small = new MemoryPlan(1 << 20);
         assertLimit("the copy for a snapshot", "1/%d of the heap", small.heap() / small.freeBesideCopy());
         assertLimit("the copy for a snapshot", "%d MiB", new MemoryPlan(Long.MAX_VALUE).freeBesideCopy() >> 20);
-
-        int treeEntryBytes = 40;
-        double inWindow = 1.0 / value("engine.SortedWindows#WINDOWS_PER_TABLE")
-                + 1.0 / value("engine.SortedWindows#PART_OF_CHANGES");
-        assertLimit("sorted parts", "%d bytes", (long)
-                Math.ceil(inWindow * treeEntryBytes * (int) value("engine.SortedWindows#MAX_WINDOWS")));
     }
 
     private static long value(String constant) throws ReflectiveOperationException {

@@ -2,6 +2,7 @@ package io.claviger.server.access;
 
 import io.claviger.engine.ActorNames;
 import io.claviger.engine.Event;
+import io.claviger.engine.KeyFilter;
 import io.claviger.internal.ClientLabel;
 import io.claviger.internal.DerivedNames;
 import io.claviger.wire.HistoryEvent;
@@ -141,6 +142,25 @@ public final class Caller {
     /** Returns whether the caller may see a record and its value. */
     public boolean maySeeRecord(String key) {
         return mayOnRecord(Role.READ, key) || mayOnOwner(Role.LOCK, key);
+    }
+
+    /** Returns the locks that the caller may see with its current roles, for a listing. */
+    public KeyFilter<String> visibleLocks() {
+        Caller now = frozen();
+        return now.maySeeServer() || now.mayAll(Role.LOCK)
+                ? KeyFilter.all()
+                : now.identity().visibleRanges().locks().where(now::maySeeLock);
+    }
+
+    /** Returns the records that the caller may see with its current roles, for a listing. */
+    public KeyFilter<String> visibleRecords() {
+        Caller now = frozen();
+        return now.maySeeServer() ? KeyFilter.all() : now.recordRanges().where(now::maySeeRecord);
+    }
+
+    /** Returns the ranges of keys in which the visible records lie. Some of their records may be hidden. */
+    public KeyFilter<String> recordRanges() {
+        return identity().visibleRanges().records();
     }
 
     /** Returns whether the caller may see an event of the history. */

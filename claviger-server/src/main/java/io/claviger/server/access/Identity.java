@@ -15,10 +15,11 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of the access file: a name, its credentials, its permissions and its limits. Immutable. It knows nothing of
- * derived names.
+ * An entry of the access file: a name, its credentials, its permissions and its limits. Immutable. Its roles do
+ * not cover derived names.
  */
 public final class Identity {
     /** The name of the identity that has the password of {@code --password-file}. */
@@ -33,6 +34,9 @@ public final class Identity {
     private final Limits limits;
     private final long rolesDigest;
     private final Map<Role, NameSet> names = new EnumMap<>(Role.class);
+
+    /** Null until the first listing. */
+    private volatile @Nullable VisibleRanges visibleRanges;
 
     /**
      * The ways in which a client proves an identity.
@@ -236,6 +240,15 @@ public final class Identity {
         return permissions.stream()
                 .filter(permission -> permission.gives(role) && permission.matches(name))
                 .findFirst();
+    }
+
+    VisibleRanges visibleRanges() {
+        VisibleRanges known = visibleRanges;
+        if (known == null) {
+            known = VisibleRanges.of(permissions);
+            visibleRanges = known;
+        }
+        return known;
     }
 
     private NameSet names(Role role) {

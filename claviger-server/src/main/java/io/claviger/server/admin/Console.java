@@ -6,6 +6,7 @@ import io.claviger.engine.LockCopy;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockSummary;
 import io.claviger.engine.LockView;
+import io.claviger.engine.SessionCopy;
 import io.claviger.engine.SessionView;
 import io.claviger.internal.SessionIds;
 import io.claviger.server.FrontAddress;
@@ -100,20 +101,28 @@ public final class Console {
         this.allLocks = new SharedCopy<>(() -> copy(false));
         this.allSessions = new SharedCopy<>(() -> copy(true)
                 .thenCompose(contended ->
-                        sequencer.query(machine -> new AllSessions(machine.sessions(), contended.waitingSessions()))));
+                        copySessions().thenApply(all -> new AllSessions(all.sessions(), contended.waitingSessions()))));
     }
 
-    /** Copies the locks, or those with waiters. The engine serves its clients between the steps. */
+    /** Copies the locks, or those with waiters. */
     private CompletionStage<LockCopy> copy(boolean contended) {
-        return sequencer.query(machine -> machine.startCopy(contended)).thenCompose(this::complete);
+        return sequencer
+                .query(machine -> machine.startCopy(contended))
+                .thenCompose(copy -> complete(copy, LockCopy::advance));
     }
 
-    private CompletionStage<LockCopy> complete(LockCopy copy) {
+    private CompletionStage<SessionCopy> copySessions() {
+        return sequencer.query(LockMachine::startSessionCopy).thenCompose(copy -> complete(copy, SessionCopy::advance));
+    }
+
+    /** Makes the steps of a copy. The engine serves its clients between them. */
+    private <C> CompletionStage<C> complete(C copy, Predicate<C> step) {
         return sequencer
-                .query(machine -> copy.advance())
+                .query(machine -> step.test(copy))
                 .thenCompose(isComplete -> isComplete
                         ? CompletableFuture.completedFuture(copy)
-                        : CompletableFuture.completedFuture(copy).thenComposeAsync(this::complete, AFTER_PAUSE));
+                        : CompletableFuture.completedFuture(copy)
+                                .thenComposeAsync(begun -> complete(begun, step), AFTER_PAUSE));
     }
 
     /** Returns the caller's name and roles, so that the console offers only what it may do. */

@@ -9,12 +9,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One search for a page of run-once jobs, each with its last runs. It keeps no more than the page.
+ * One search for a page of run-once jobs, each with its last runs. It keeps no more than the page, and reads little more.
+ *
+ * <p>The keys of the records are nearly in the order of the jobs' names. The exception is a name that begins another one: the runs of
+ * {@code a} follow those of {@code a-1}, and lie among those of {@code a/b}.
  */
 final class JobSearch {
     /** How many runs of each job are shown. */
@@ -70,6 +74,7 @@ final class JobSearch {
     private final String afterName;
     private final NavigableMap<String, List<Found>> jobs = new TreeMap<>();
     private int read;
+    private String lastKey = "";
 
     /**
      * Describes a search.
@@ -92,8 +97,43 @@ final class JobSearch {
     }
 
     private Jobs run() {
-        boolean complete = records.visit(DerivedNames.ONCE_PREFIX + prefix, "", this::visit);
-        return records.engine().query(machine -> page(machine, complete));
+        String start = DerivedNames.ONCE_PREFIX + inBothOrders(afterName);
+        boolean isAtEnd = records.visit(DerivedNames.ONCE_PREFIX + prefix, start, record -> {
+            lastKey = record.key();
+            return visit(record) && !isBehindPage();
+        });
+        if (!isAtEnd && read <= MAX_RECORDS) {
+            visitJobsThatBegin(jobs.lastKey());
+        }
+        return records.engine().query(machine -> page(machine, read <= MAX_RECORDS));
+    }
+
+    /** Returns the start of a name up to the first character for which the orders of names and of keys can differ. */
+    private static String inBothOrders(String name) {
+        return name.substring(0, (int)
+                name.chars().takeWhile(c -> c < Character.MIN_SURROGATE).count());
+    }
+
+    /** Returns whether the further records can belong to the page only if the name of their job begins the last one. */
+    private boolean isBehindPage() {
+        if (jobs.size() <= Console.PAGE) {
+            return false;
+        }
+        String last = inBothOrders(jobs.lastKey());
+        String bound = DerivedNames.ONCE_PREFIX + last;
+        return lastKey.compareTo(bound) > 0 && (last.equals(jobs.lastKey()) || !lastKey.startsWith(bound));
+    }
+
+    private void visitJobsThatBegin(String longer) {
+        for (int end = Math.max(1, prefix.length()); end < longer.length(); end++) {
+            String name = longer.substring(0, end);
+            if (longer.charAt(end) <= '/' && name.compareTo(afterName) > 0) {
+                records.visitJob(
+                        name,
+                        lastKey,
+                        record -> !DerivedNames.ownerOfRecord(record.key()).equals(Optional.of(name)) || visit(record));
+            }
+        }
     }
 
     private boolean visit(RecordView record) {

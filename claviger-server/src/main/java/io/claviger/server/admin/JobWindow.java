@@ -7,18 +7,20 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The result of one scan for the Jobs page: the number of jobs in each state, and the names of as many as fit into its
- * memory, the troubled ones first. A page beyond these names needs a further scan.
+ * memory, the troubled ones first. A page beyond these names needs a further scan, which begins at a <i>landmark</i>:
+ * one of some evenly spaced jobs that the first scan has noted.
  */
 final class JobWindow {
     /** The memory of a place, without the characters of its name. */
     private static final int PLACE_BYTES = 112;
 
-    /** A scan keeps the first window, one that it fills, the one before that, and a page. */
+    /** A scan keeps the first window, its landmarks, a window that it fills, and a page. */
     private static final int PARTS_OF_MEMORY = 4;
 
     private static final Comparator<Place> ORDER =
@@ -30,12 +32,23 @@ final class JobWindow {
         }
     }
 
+    /** @param number its number among the jobs with the same trouble, from 1. The scan meets them nearly in the order of their names */
+    private record Landmark(Place place, int number) {}
+
     private final RecordScan records;
     private final String prefix;
     private final JobScan.Scope scope;
     private final @Nullable Place after;
     private final NavigableSet<Place> places = new TreeSet<>(ORDER);
     private final Map<JobStatus.State, Integer> counts = new EnumMap<>(JobStatus.State.class);
+    private final Map<JobStatus.State, Integer> met = new EnumMap<>(JobStatus.State.class);
+    private final List<Landmark> landmarks = new ArrayList<>();
+    private long landmarkBytes;
+    private long spacing = 1;
+
+    /** The number of jobs before this window. */
+    private int passed;
+
     private int muted;
     private boolean complete;
     private long bytes;
@@ -70,7 +83,12 @@ final class JobWindow {
             counts.merge(job.state(), 1, Integer::sum);
         }
         Place place = new Place(job.needsAttention() ? job.state() : JobStatus.State.OK, job.name());
-        if ((after == null || ORDER.compare(place, after) > 0) && (end == null || ORDER.compare(place, end) < 0)) {
+        if (after == null) {
+            note(place);
+        }
+        if (after != null && ORDER.compare(place, after) <= 0) {
+            passed++;
+        } else if (end == null || ORDER.compare(place, end) < 0) {
             places.add(place);
             bytes += place.bytes();
             while (bytes > records.maxBytes() / PARTS_OF_MEMORY && places.size() > 1) {
@@ -81,19 +99,65 @@ final class JobWindow {
         }
     }
 
+    private void note(Place place) {
+        int number = met.merge(place.trouble(), 1, Integer::sum);
+        if (number % spacing == 0) {
+            landmarks.add(new Landmark(place, number));
+            landmarkBytes += place.bytes();
+        }
+        while (landmarkBytes > records.maxBytes() / PARTS_OF_MEMORY) {
+            spacing *= 2;
+            landmarks.removeIf(landmark -> landmark.number() % spacing != 0);
+            landmarkBytes = landmarks.stream()
+                    .mapToLong(landmark -> landmark.place().bytes())
+                    .sum();
+        }
+    }
+
+    /** Estimates how many jobs lie up to a landmark. */
+    private int positionBehind(Landmark landmark) {
+        return landmark.number()
+                + met.entrySet().stream()
+                        .filter(jobs -> jobs.getKey().compareTo(landmark.place().trouble()) < 0)
+                        .mapToInt(Map.Entry::getValue)
+                        .sum();
+    }
+
+    /** Returns a window that begins at a position, or a little before it. */
+    private JobWindow near(int position) {
+        for (int aim = position; ; ) {
+            int latest = aim;
+            Optional<Landmark> landmark = landmarks.stream()
+                    .filter(each -> positionBehind(each) <= latest)
+                    .max(Comparator.comparingInt(this::positionBehind))
+                    .filter(each -> positionBehind(each) >= places.size());
+            if (landmark.isEmpty()) {
+                return this;
+            }
+            JobWindow window =
+                    new JobWindow(records, prefix, scope, landmark.get().place()).fill();
+            if (window.passed <= position) {
+                return window;
+            }
+            aim = positionBehind(landmark.get()) - (window.passed - position);
+        }
+    }
+
     /** Returns some names, from a position in the order of all jobs. Blocks if they are beyond this window. */
     List<String> names(int from, int limit) {
         List<String> names = new ArrayList<>();
-        int skipped = from;
-        for (JobWindow window = this; from < total(); ) {
+        if (from >= total()) {
+            return names;
+        }
+        JobWindow window = near(from);
+        for (int skipped = from - window.passed; ; window.fill()) {
             window.places.stream().skip(skipped).limit(limit - names.size()).forEach(place -> names.add(place.name()));
             if (names.size() == limit || window.end == null) {
-                break;
+                return names;
             }
             skipped = Math.max(0, skipped - window.places.size());
-            window = new JobWindow(records, prefix, scope, window.places.last()).fill();
+            window = new JobWindow(records, prefix, scope, window.places.last());
         }
-        return names;
     }
 
     /** Returns the number of jobs that have a state, and are not muted. */

@@ -1,6 +1,8 @@
 package io.claviger.server.admin;
 
+import io.claviger.engine.KeyFilter;
 import io.claviger.engine.LockMachine;
+import io.claviger.engine.PageSearch.Page;
 import io.claviger.engine.RecordView;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
@@ -15,8 +17,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Reads the records that a caller may see, in a thread of {@link SharedScans}. The engine's thread only lists the records,
- * in short steps. All methods block.
+ * Reads the records that a caller may see, in a thread of {@link SharedScans}. The engine's thread only lists the records
+ * in the caller's ranges, in short steps. All methods block.
  *
  * @param maxBytes the memory that the scan may keep
  */
@@ -27,16 +29,6 @@ record RecordScan(Engine engine, Caller caller, long maxBytes) {
     /** Lets the engine's thread answer a question, and waits for it. Throws if the scan must end. */
     interface Engine {
         <T> T query(Function<LockMachine, T> question);
-    }
-
-    private record Step(List<RecordView> records, boolean isLast) {
-        static Step read(LockMachine machine, String prefix, String after) {
-            List<RecordView> records = machine.records(prefix, after, STEP_RECORDS, STEP_BYTES);
-            return new Step(
-                    records,
-                    records.isEmpty()
-                            || machine.records(prefix, lastKey(records), 1, 0).isEmpty());
-        }
     }
 
     /**
@@ -55,16 +47,22 @@ record RecordScan(Engine engine, Caller caller, long maxBytes) {
      * of other jobs whose names continue this one after a slash.
      */
     void visitJob(String name, Consumer<RecordView> visitor) {
+        visitJob(name, "", record -> {
+            visitor.accept(record);
+            return true;
+        });
+    }
+
+    /** Visits the records of a job like the other method, with the further arguments of {@link #visit}. */
+    void visitJob(String name, String after, Predicate<RecordView> visitor) {
         String prefix = DerivedNames.onceRecord(name, "");
         String derived = DerivedNames.ONCE_PREFIX + DerivedNames.itemLock(name, "");
         Predicate<String> isOwn = key -> key.indexOf('/', prefix.length()) < 0 || key.startsWith(derived);
-        Predicate<RecordView> ownVisitor = record -> {
-            if (isOwn.test(record.key())) {
-                visitor.accept(record);
-            }
-            return true;
-        };
-        visit(prefix, "", ownVisitor, last -> isOwn.test(last) ? last : behindBranch(last, prefix.length()));
+        visit(
+                prefix,
+                after,
+                record -> !isOwn.test(record.key()) || visitor.test(record),
+                last -> isOwn.test(last) ? last : behindBranch(last, prefix.length()));
     }
 
     /** Returns a key behind nearly all that agree with a key up to its next slash from a position, and never an earlier key. */
@@ -79,16 +77,18 @@ record RecordScan(Engine engine, Caller caller, long maxBytes) {
     private boolean visit(String prefix, String after, Predicate<RecordView> visitor, UnaryOperator<String> resume) {
         for (String position = after; ; ) {
             String from = position;
-            Step step = engine.query(machine -> Step.read(machine, prefix, from));
-            for (RecordView record : step.records()) {
+            KeyFilter<String> ranges = caller.recordRanges();
+            Page<RecordView> step = engine.query(machine ->
+                    machine.searchRecords(prefix, from, ranges, STEP_RECORDS).finish(RecordView::bytes, STEP_BYTES));
+            for (RecordView record : step.elements()) {
                 if (caller.maySeeRecord(record.key()) && !visitor.test(record)) {
                     return false;
                 }
             }
-            if (step.isLast()) {
+            if (!step.more()) {
                 return true;
             }
-            position = resume.apply(lastKey(step.records()));
+            position = resume.apply(lastKey(step.elements()));
         }
     }
 

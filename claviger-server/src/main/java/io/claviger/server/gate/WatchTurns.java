@@ -12,7 +12,8 @@ import java.util.Set;
  * Makes watches take turns for the two things that are scarce when many start together (W7). Confined to the engine's thread.
  *
  * <ul>
- *   <li><b>Scans.</b> The snapshot of a prefix of locks reads all names. Commands have their turn between two scans.
+ *   <li><b>Scans.</b> The snapshot of a prefix of locks may have to sort names first, in many steps. Commands have their
+ *       turn between two of them.
  *   <li><b>Memory.</b> A long answer counts until its client has read it. An answer that several watches share counts once.
  * </ul>
  *
@@ -78,6 +79,13 @@ final class WatchTurns {
         }
         schedule(taker);
         return may;
+    }
+
+    /** Queues a watch that has had its turn, and needs another one. */
+    void scanLater(Taker taker) {
+        called.remove(taker);
+        forScan.add(taker);
+        schedule(taker);
     }
 
     /**

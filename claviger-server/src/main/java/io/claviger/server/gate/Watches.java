@@ -3,6 +3,7 @@ package io.claviger.server.gate;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.ChangeCursor;
 import io.claviger.engine.ChangeLog;
+import io.claviger.engine.KeyFilter;
 import io.claviger.engine.Selection;
 import io.claviger.engine.SnapshotSize;
 import io.claviger.engine.WatchSnapshot;
@@ -21,7 +22,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -272,19 +272,24 @@ public final class Watches {
                 from.reset();
                 view = current;
             }
-            Predicate<String> visible =
-                    name -> coverage == Coverage.WHOLE || Need.toSee(selection).isMet(caller, name);
+            KeyFilter<String> visible = coverage == Coverage.WHOLE
+                    ? KeyFilter.all()
+                    : selection.ofLocks() ? caller.visibleLocks() : caller.visibleRecords();
             Optional<ChangeBatch> changes = from.changes(visible);
             return changes.isPresent()
                     ? answer(from, changes.get(), changes.get(), evenIfEmpty)
                     : answerWithSnapshot(from, visible);
         }
 
-        private Optional<Response.OfWatch> answerWithSnapshot(ChangeCursor from, Predicate<String> visible) {
+        private Optional<Response.OfWatch> answerWithSnapshot(ChangeCursor from, KeyFilter<String> visible) {
             Optional<WatchSnapshot> found = snapshots.find(subject(), from);
             if (found.isEmpty()) {
                 boolean scans = selection.ofLocks() && selection.isPrefix();
                 if (scans && !turns.mayScan(this)) {
+                    return Optional.empty();
+                }
+                if (scans && !from.prepareSnapshot(visible)) {
+                    turns.scanLater(this);
                     return Optional.empty();
                 }
                 found = from.snapshot(visible);

@@ -39,6 +39,11 @@ public record MachineLoop(EventExecutor executor) {
                 }));
     }
 
+    /** Runs a task on the engine's thread, which reads its sockets first. It would not do so before a queued task. */
+    public void afterOthers(Runnable task) {
+        var unused = executor.schedule(task, 0, TimeUnit.NANOSECONDS);
+    }
+
     /**
      * Runs an action on the engine's thread: within this call if the caller is on that thread, otherwise as a queued
      * task. If the server is closing, the action does not run.

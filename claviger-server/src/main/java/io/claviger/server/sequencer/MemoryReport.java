@@ -4,9 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
-import io.claviger.engine.SessionView;
 import io.claviger.server.security.RareMessage;
-import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +42,7 @@ public final class MemoryReport {
                     machine.claimCount(),
                     machine.sessionCount(),
                     machine.recordCount(),
-                    machine.sessions().stream()
-                            .max(Comparator.comparingInt(SessionView::claims))
+                    machine.sessionWithMostClaims()
                             .map(most -> "The client with the most locks and waiters is " + most.label() + ", with "
                                     + most.claims())
                             .orElse(""));

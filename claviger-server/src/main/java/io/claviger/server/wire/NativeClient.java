@@ -3,6 +3,7 @@ package io.claviger.server.wire;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.server.access.Caller;
+import io.claviger.server.access.Identity;
 import io.claviger.server.access.Role;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.gate.Need;
@@ -93,7 +94,24 @@ final class NativeClient {
             return sessions.askCluster(compare);
         }
         boolean showsKeys = sameUser && caller.mayAll(Role.ADMIN);
-        return sessions.sequencer().query(new Questions(sessions.status(), caller, session, showsKeys).read(question));
+        return answer(
+                question,
+                session,
+                caller.identity(),
+                new Questions(sessions.status(), caller, session, showsKeys).read(question));
+    }
+
+    /** Makes the steps of an answer. If the roles change between two of them, it begins again (A3). */
+    @SuppressWarnings("ReferenceEquality") // Each version of an identity is one object.
+    private CompletionStage<Response> answer(Request question, long session, Identity roles, Questions.Answering work) {
+        return sessions.sequencer()
+                .query(work::step)
+                .thenCompose(found -> found.isPresent()
+                        ? CompletableFuture.completedFuture(found.get())
+                        : sessions.afterOthers()
+                                .thenCompose(turn -> roles == caller.identity()
+                                        ? answer(question, session, roles, work)
+                                        : ask(question, session).thenApply(Response.class::cast)));
     }
 
     private Response.Nodes recorded(Request.ManageNodes request, Response.Nodes answer) {

@@ -11,6 +11,7 @@ import io.netty.util.collection.LongObjectMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -27,9 +28,16 @@ public final class NativeSessions {
     private final LongSupplier ids;
     private final Supplier<OwnerKey> secrets;
     private final Executor turns;
+    private final Executor afterOthers;
     private final ServerStatus status;
     private final LongObjectMap<NativeStream> bySession = new LongObjectHashMap<>();
     private final Set<NativeStream> streams = new HashSet<>();
+
+    /** Creates the sessions of a server whose thread has no sockets, so that it needs only one kind of turn. */
+    public NativeSessions(
+            Gate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
+        this(gate, ids, secrets, turns, turns, status);
+    }
 
     /**
      * Creates the sessions of a server.
@@ -38,14 +46,21 @@ public final class NativeSessions {
      * @param ids generates session ids; each id is used once
      * @param secrets generates random secrets
      * @param turns runs a task on the confining thread, after the tasks that were submitted before
+     * @param afterOthers does the same, but lets the thread read its sockets first
      * @param status the information for administrators that the engine does not have
      */
     public NativeSessions(
-            Gate gate, LongSupplier ids, Supplier<OwnerKey> secrets, Executor turns, ServerStatus status) {
+            Gate gate,
+            LongSupplier ids,
+            Supplier<OwnerKey> secrets,
+            Executor turns,
+            Executor afterOthers,
+            ServerStatus status) {
         this.gate = gate;
         this.ids = ids;
         this.secrets = secrets;
         this.turns = turns;
+        this.afterOthers = afterOthers;
         this.status = status;
     }
 
@@ -82,6 +97,11 @@ public final class NativeSessions {
     /** Runs a task on the confining thread, after this one. */
     void later(Runnable task) {
         turns.execute(task);
+    }
+
+    /** Completes on the confining thread, after the requests that have arrived meanwhile. */
+    CompletionStage<Void> afterOthers() {
+        return CompletableFuture.runAsync(() -> {}, afterOthers);
     }
 
     void opened(NativeStream stream) {

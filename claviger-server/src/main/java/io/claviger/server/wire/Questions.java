@@ -10,7 +10,6 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.SessionView;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
-import io.claviger.server.access.Role;
 import io.claviger.server.admin.ServerStatus;
 import io.claviger.server.net.Front;
 import io.claviger.wire.HistoryEvent;
@@ -22,8 +21,7 @@ import io.claviger.wire.Shortage;
 import io.claviger.wire.Version;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
@@ -44,29 +42,40 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
 
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
 
-    /** Returns a function that answers the question from the engine's state. */
-    Function<LockMachine, Response> read(Request question) {
-        return machine -> {
-            if (question instanceof Request.Verify verify) {
-                return verify(machine, verify);
-            } else if (question instanceof Request.FindHolders find) {
-                return holders(machine, find);
-            } else if (question instanceof Request.ReadRecord read) {
-                return record(machine, read);
-            } else if (question instanceof Request.ListRecords list) {
-                return records(machine, list);
-            } else if (question instanceof Request.ListLocks list) {
-                return locks(machine, list);
-            } else if (question instanceof Request.ReadLock read) {
-                return lock(machine, read);
-            } else if (question instanceof Request.ListSessions list) {
-                return sessions(machine, list);
-            } else if (question instanceof Request.ReadHistory read) {
-                return history(read);
-            }
-            return new Response.Status(
-                    question.sequence(), state(machine), Version.commit().orElse(""), server.warnings());
-        };
+    /** The length of an element without its texts, at most. */
+    private static final int NUMBERS_BYTES = 80;
+
+    /** The work of one answer. Other clients are served between its steps. */
+    interface Answering {
+        /** Makes a step. Returns the answer after the last one. */
+        Optional<Response> step(LockMachine machine);
+    }
+
+    Answering read(Request question) {
+        if (question instanceof Request.ListRecords list) {
+            return records(list);
+        } else if (question instanceof Request.ListLocks list) {
+            return locks(list);
+        } else if (question instanceof Request.ListSessions list) {
+            return sessions(list);
+        }
+        return machine -> Optional.of(answer(machine, question));
+    }
+
+    private Response answer(LockMachine machine, Request question) {
+        if (question instanceof Request.Verify verify) {
+            return verify(machine, verify);
+        } else if (question instanceof Request.FindHolders find) {
+            return holders(machine, find);
+        } else if (question instanceof Request.ReadRecord read) {
+            return record(machine, read);
+        } else if (question instanceof Request.ReadLock read) {
+            return lock(machine, read);
+        } else if (question instanceof Request.ReadHistory read) {
+            return history(read);
+        }
+        return new Response.Status(
+                question.sequence(), state(machine), Version.commit().orElse(""), server.warnings());
     }
 
     private Response verify(LockMachine machine, Request.Verify verify) {
@@ -90,36 +99,50 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
         return new Response.Records(read.sequence(), found, false);
     }
 
-    private Response records(LockMachine machine, Request.ListRecords list) {
-        Predicate<String> visible = caller::maySeeRecord;
-        List<RecordView> page = machine.records(list.prefix(), list.after(), visible, list.limit(), RECORDS_BYTES);
-        boolean more = !page.isEmpty()
-                && !machine.records(list.prefix(), page.get(page.size() - 1).key(), visible, 1, 0)
-                        .isEmpty();
-        return new Response.Records(list.sequence(), page, more);
+    private Answering records(Request.ListRecords list) {
+        return new Listing<>(
+                machine -> machine.searchRecords(list.prefix(), list.after(), caller.visibleRecords(), list.limit()),
+                RecordView::bytes,
+                RECORDS_BYTES,
+                page -> new Response.Records(list.sequence(), page.elements(), page.more() && list.limit() > 0));
     }
 
-    private Response locks(LockMachine machine, Request.ListLocks list) {
-        List<LockView> found = caller.maySeeServer() || caller.mayAll(Role.LOCK)
-                ? machine.locks(list.prefix(), list.after(), list.limit() + 1, list.maxWaiters())
-                : machine.locks(list.prefix(), list.after(), caller::maySeeLock, list.limit() + 1, list.maxWaiters());
-        List<LockView> page = fitting(found.subList(0, Math.min(list.limit(), found.size())), Questions::length);
-        return new Response.Locks(
-                list.sequence(), page.stream().map(this::shown).toList(), page.size() < found.size(), List.of());
+    private Answering locks(Request.ListLocks list) {
+        return new Listing<LockView>(
+                machine -> machine.searchLocks(
+                        list.prefix(),
+                        list.after(),
+                        caller.visibleLocks(),
+                        list.limit(),
+                        maxHolders(),
+                        list.maxWaiters()),
+                Questions::length,
+                ANSWER_BYTES,
+                page -> new Response.Locks(
+                        list.sequence(),
+                        page.elements().stream().map(this::shown).toList(),
+                        page.more(),
+                        List.of()));
+    }
+
+    /** Returns how many holders of one lock can fit into an answer. */
+    private int maxHolders() {
+        return (int) (server.memory().page() / NUMBERS_BYTES) + 1;
     }
 
     private Response lock(LockMachine machine, Request.ReadLock read) {
-        List<LockView> found = machine.lock(read.name(), read.maxWaiters()).stream()
+        List<LockView> found = machine.lock(read.name(), maxHolders(), read.maxWaiters()).stream()
                 .map(this::shown)
                 .toList();
         return new Response.Locks(read.sequence(), found, false, caller.visible(machine.suspectedCycle(read.name())));
     }
 
-    private static Response sessions(LockMachine machine, Request.ListSessions list) {
-        List<SessionView> found = machine.sessions(list.after(), list.limit() + 1);
-        List<SessionView> page =
-                fitting(found.subList(0, Math.min(list.limit(), found.size())), session -> length(session.label()));
-        return new Response.Sessions(list.sequence(), page, page.size() < found.size());
+    private static Answering sessions(Request.ListSessions list) {
+        return new Listing<SessionView>(
+                machine -> machine.searchSessions(list.after(), list.limit()),
+                session -> length(session.label()),
+                ANSWER_BYTES,
+                page -> new Response.Sessions(list.sequence(), page.elements(), page.more()));
     }
 
     private Response history(Request.ReadHistory read) {
@@ -173,9 +196,8 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
 
     /** Returns an upper bound of the length of an element with these texts, in bytes. */
     private static long length(String... texts) {
-        int numbers = 80;
         int bytesPerCharacter = 3;
-        long bytes = numbers;
+        long bytes = NUMBERS_BYTES;
         for (String text : texts) {
             bytes += (long) bytesPerCharacter * text.length();
         }
@@ -187,9 +209,15 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
     }
 
     private static long length(LockView lock) {
-        return length(lock.name())
-                + lock.holders().stream().mapToLong(Questions::length).sum()
-                + lock.waiters().stream().mapToLong(Questions::length).sum();
+        return length(lock.name()) + length(lock.holders()) + length(lock.waiters());
+    }
+
+    private static long length(List<ClaimView> claims) {
+        long bytes = 0;
+        for (ClaimView claim : claims) {
+            bytes += length(claim);
+        }
+        return bytes;
     }
 
     private LockView shown(LockView lock) {
@@ -203,7 +231,12 @@ record Questions(ServerStatus server, Caller caller, long session, boolean shows
     }
 
     private List<ClaimView> shown(List<ClaimView> claims) {
-        return showsKeys ? claims : claims.stream().map(Questions::withoutKey).toList();
+        if (showsKeys || claims.isEmpty()) {
+            return claims;
+        }
+        List<ClaimView> shown = new ArrayList<>(claims);
+        shown.replaceAll(Questions::withoutKey);
+        return shown;
     }
 
     private static ClaimView withoutKey(ClaimView claim) {

@@ -1,5 +1,6 @@
 package io.claviger.server.admin;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.engine.Bytes;
@@ -19,6 +20,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -246,6 +249,68 @@ class JobListingsTest {
                 .flatMap(JobStates.Listing::jobs)
                 .map(JobStates.Job::name)
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void O27_aPageTakesTwoScans_howeverFarItIs() {
+        List<String> failed = new ArrayList<>();
+        List<String> others = new ArrayList<>();
+        for (int job = 1_000; job < 3_000; job++) {
+            putRun("job" + job, job % 2 == 0 ? "failed" : "succeeded");
+            (job % 2 == 0 ? failed : others).add("job" + job);
+        }
+        failed.addAll(others);
+        JobStates inMoreMemory = new JobStates(new SharedScans(this::query, 80 << 10), Caller.UNRESTRICTED);
+        inMoreMemory.page("", 1).join();
+        int ofOneScan = queries - Console.PAGE;
+        for (int page : List.of(1, 10, 21, 40)) {
+            queries = 0;
+            assertThat(((JobStates.Listing) inMoreMemory.page("", page).join()).jobs())
+                    .map(JobStates.Job::name)
+                    .isEqualTo(failed.subList((page - 1) * Console.PAGE, page * Console.PAGE));
+            assertThat(queries).isLessThanOrEqualTo(2 * ofOneScan + Console.PAGE);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a|-|/|0", "a|/|🔑|\uFF21"})
+    void K7_thePagesOfRunsHaveEachJobOnce_whereverItsRecordsLie(String letters) {
+        Random random = new Random(1);
+        String[] parts = letters.split("\\|", -1);
+        TreeSet<String> names = new TreeSet<>();
+        while (names.size() < 400) {
+            names.add("j"
+                    + random.ints(random.nextInt(6), 0, 4)
+                            .mapToObj(at -> parts[at])
+                            .collect(joining()));
+        }
+        for (String name : names) {
+            List.of("!", "k").forEach(key -> put(DerivedNames.onceRecord(name, key), run("succeeded", 1, now)));
+        }
+        assertThat(jobsWithRuns())
+                .allMatch(job -> job.runs().size() == 2)
+                .map(JobSearch.Job::name)
+                .isEqualTo(List.copyOf(names));
+    }
+
+    @Test
+    void aPageOfRunsReadsNoRecordsOfDistantPages() {
+        IntStream.range(10_000, 15_000).forEach(job -> putRun("job" + job, "succeeded"));
+        assertThat(jobsWithRuns()).hasSize(5_000);
+        assertThat(queries).isEqualTo(2 * 5_000 / Console.PAGE);
+    }
+
+    private List<JobSearch.Job> jobsWithRuns() {
+        List<JobSearch.Job> all = new ArrayList<>();
+        for (boolean more = true; more; ) {
+            String after = all.isEmpty() ? "" : all.get(all.size() - 1).name();
+            JobSearch.Jobs page = (JobSearch.Jobs) scans.ask(Caller.UNRESTRICTED, new JobSearch.Scan("", after), 1)
+                    .join();
+            assertThat(page.complete()).isTrue();
+            all.addAll(page.jobs());
+            more = page.more();
+        }
+        return all;
     }
 
     @Test

@@ -128,6 +128,31 @@ class WatchTurnsTest {
     }
 
     @Test
+    void W7_aWatchThatNeedsSeveralScansWaitsForEach() {
+        for (String identity : List.of("a", "b")) {
+            new Reader(identity, false) {
+                private int scans;
+
+                @Override
+                Reader read() {
+                    if (turns.mayScan(this)) {
+                        events.add(name);
+                        tasks.add(() -> events.add("command"));
+                        if (++scans < 2) {
+                            turns.scanLater(this);
+                        } else {
+                            turns.leave(this);
+                        }
+                    }
+                    return this;
+                }
+            }.read();
+        }
+        settle();
+        assertThat(events).containsExactly("a", "command", "a", "command", "b", "command", "b", "command");
+    }
+
+    @Test
     void W7_otherTasksRunBetweenTwoScans() {
         for (String identity : List.of("a", "b", "c")) {
             new Reader(identity, false) {

@@ -17,6 +17,7 @@ import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the answers to questions, and the limits of long answers. */
@@ -39,7 +40,11 @@ class QuestionsTest {
     }
 
     private Response ask(Request question) {
-        return questions.read(question).apply(machine);
+        Questions.Answering work = questions.read(question);
+        return Stream.generate(() -> work.step(machine))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .orElseThrow();
     }
 
     private void put(String key, int length) {

@@ -1,0 +1,38 @@
+package io.claviger.server.access;
+
+import io.claviger.engine.NameRanges;
+import io.claviger.internal.DerivedNames;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Where the names can lie that some permissions make visible, so that a listing leaps over all others. The ranges also contain names that
+ * only look like derived ones. {@link Caller} decides about each name.
+ */
+record VisibleRanges(NameRanges locks, NameRanges records) {
+    static VisibleRanges of(List<Permission> permissions) {
+        List<String> locks = new ArrayList<>();
+        List<String> lockPrefixes = new ArrayList<>();
+        List<String> keys = new ArrayList<>();
+        List<String> keyPrefixes = new ArrayList<>();
+        for (Permission permission : permissions) {
+            String stem = permission.stem();
+            if (permission.isPrefix()) {
+                lockPrefixes.add(stem);
+                keyPrefixes.add(DerivedNames.poolRecord(stem));
+                keyPrefixes.add(DerivedNames.ONCE_PREFIX + stem);
+            } else {
+                String items = DerivedNames.itemLock(stem, "");
+                locks.add(stem);
+                lockPrefixes.add(items);
+                keys.add(DerivedNames.poolRecord(stem));
+                keyPrefixes.add(DerivedNames.poolRecord(items));
+                keyPrefixes.add(DerivedNames.onceRecord(stem, ""));
+            }
+            if (permission.gives(Role.READ)) {
+                (permission.isPrefix() ? keyPrefixes : keys).add(stem);
+            }
+        }
+        return new VisibleRanges(NameRanges.ofLocks(locks, lockPrefixes), NameRanges.ofRecords(keys, keyPrefixes));
+    }
+}
