@@ -198,6 +198,25 @@ class LauncherE2eTest {
         assertThat(result.status()).as(result.err()).isZero();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "-Xmx2g, true",
+        "-Xmn64m, false",
+        "-XX:NewSize=64m, false",
+        "-XX:NewRatio=3, false",
+        "-XX:+UseSerialGC -Xmx24m, false"
+    })
+    void aServersYoungGenerationIsSmall_unlessTheUserChoosesItOrTheCollector(String options, boolean isSmall)
+            throws Exception {
+        // With the last option, Java ends before it loads the program.
+        Map<String, String> environment = Map.of("CLAVIGER_JAVA_OPTS", options + " -XX:+PrintVMOptions -version");
+        Program.Result result = run(HOME, environment, "claviger", "serve").await();
+        assertThat(result.status()).as(result.err()).isZero();
+        String output = result.out() + result.err();
+        assertThat(output.contains("MaxNewSize=24m")).isEqualTo(isSmall);
+        assertThat(output).doesNotContainIgnoringCase("[warning").doesNotContain("VM warning");
+    }
+
     @Test
     void versionAndStatusNameTheCommit_ifTheBuildKnewIt() throws Exception {
         Path home = copy("built");
