@@ -553,9 +553,18 @@ public final class RemoteAdmin implements AutoCloseable {
                 view.name(),
                 view.capacity(),
                 view.available(),
-                view.holders().stream().map(RemoteAdmin::claim).toList(),
-                view.waiters().stream().map(RemoteAdmin::claim).toList(),
+                claims(view.holders()),
+                claims(view.waiters()),
                 view.waiting());
+    }
+
+    /** Most locks have one holder and no waiter. A long listing would spend much of its time on streams for these. */
+    private static List<Claim> claims(List<ClaimView> views) {
+        return switch (views.size()) {
+            case 0 -> List.of();
+            case 1 -> List.of(claim(views.get(0)));
+            default -> views.stream().map(RemoteAdmin::claim).toList();
+        };
     }
 
     private static Claim claim(ClaimView view) {

@@ -78,6 +78,11 @@ public final class Value {
      * @throws IllegalStateException if the bytes are not valid UTF-8
      */
     public String asText() {
+        // The constructor is much faster than a decoder, but replaces invalid bytes.
+        String lenient = new String(content, StandardCharsets.UTF_8);
+        if (lenient.indexOf('\uFFFD') < 0) {
+            return lenient;
+        }
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()

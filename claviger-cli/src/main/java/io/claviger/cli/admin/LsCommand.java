@@ -15,7 +15,6 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** {@code claviger ls}: lists the locks in use. */
 @Command(
@@ -66,9 +65,7 @@ public final class LsCommand extends AdminCommand {
     }
 
     private boolean hasLocks(RemoteAdmin admin) {
-        AtomicBoolean found = new AtomicBoolean();
-        admin.forEachLock(prefix, lock -> found.set(true));
-        return found.get();
+        return !admin.locks(prefix, "", 1).locks().isEmpty();
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
+import io.claviger.kv.ListOptions;
 import java.util.List;
 
 /** {@code claviger kv list}: lists the records in the order of their keys. */
@@ -28,6 +29,7 @@ import java.util.List;
         usage = "claviger kv list [options] [PREFIX]",
         footer = StoreCommand.EXIT_STATUS)
 final class KvListCommand extends StoreCommand {
+    private static final ListOptions PAGES = ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT);
     private static final int LONGEST_SHOWN = 60;
     private static final List<Column> COLUMNS = List.of(
             new Column("KEY", Align.CUT),
@@ -62,13 +64,15 @@ final class KvListCommand extends StoreCommand {
 
     private int printJson(KeyValueStore store) {
         Json.printList(
-                out(), "records", list -> store.entries(prefix).forEach(entry -> list.accept(StoreJson.entry(entry))));
+                out(),
+                "records",
+                list -> store.entries(prefix, PAGES).forEach(entry -> list.accept(StoreJson.entry(entry))));
         return 0;
     }
 
     private int print(KeyValueStore store) {
         Table table = new Table(COLUMNS, columns());
-        for (Entry entry : store.entries(prefix)) {
+        for (Entry entry : store.entries(prefix, PAGES)) {
             table.add(out(), row(entry));
         }
         if (!table.finish(out())) {

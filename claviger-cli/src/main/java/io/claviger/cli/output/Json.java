@@ -81,15 +81,18 @@ public final class Json {
 
         @Override
         public void write(String text, int from, int length) throws IOException {
+            int written = from;
             for (int i = from; i < from + length; ) {
                 int c = text.codePointAt(i);
-                if (Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE) {
+                int next = i + Character.charCount(c);
+                if (Character.isISOControl(c) || (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE)) {
+                    out.write(text, written, i - written);
                     out.write(String.format("\\u%04x", c));
-                } else {
-                    out.write(text, i, Character.charCount(c));
+                    written = next;
                 }
-                i += Character.charCount(c);
+                i = next;
             }
+            out.write(text, written, from + length - written);
         }
     }
 }

@@ -6,7 +6,9 @@ import io.claviger.client.RemoteAdmin.Report;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -21,6 +23,14 @@ public final class LockWords {
     /** Matches the default label of a client: its identity, user, host, process id and program. */
     private static final Pattern PROCESS =
             Pattern.compile("(?<identity>[\\w.-]+: |)(?:\\S+@)?(?<host>\\S+) pid (?<pid>\\d+) (?<program>.+)");
+
+    private static final String RUN = "claviger run ";
+    private static final String REVOKED = " (revoked)";
+
+    /** The program and host of each label. A listing may have millions of locks, but most share their labels. */
+    private static final Map<String, String> SHORT_FORMS = new ConcurrentHashMap<>();
+
+    private static final int MAX_SHORT_FORMS = 10_000;
 
     private LockWords() {}
 
@@ -53,7 +63,7 @@ public final class LockWords {
 
     /** Returns the remark on a holder that is revoked or has ended; empty for any other. */
     public static String mark(Claim holder) {
-        return holder.revoked() ? " (revoked)" : holder.kept() ? " (ended, --at-least)" : "";
+        return holder.revoked() ? REVOKED : holder.kept() ? " (ended, --at-least)" : "";
     }
 
     /** Returns the program and host of the holder. If there are several holders, returns their number. */
@@ -62,23 +72,34 @@ public final class LockWords {
         if (holders.isEmpty()) {
             return "";
         }
-        String mark = holders.stream().anyMatch(Claim::revoked) ? " (revoked)" : "";
         int held = lock.capacity() - lock.available();
         if (holders.size() > 1) {
             return (isReaderWriter(lock)
                             ? counted(held, "reader")
                             : number(held) + " of " + counted(lock.capacity(), "permit"))
-                    + mark;
+                    + (holders.stream().anyMatch(Claim::revoked) ? REVOKED : "");
         }
         Claim only = holders.get(0);
         String share = isReaderWriter(lock)
                 ? isWriter(only) ? " (writer)" : " (reader)"
                 : lock.capacity() == 1 ? "" : " (" + number(held) + " of " + number(lock.capacity()) + ")";
-        Matcher process = PROCESS.matcher(only.label());
-        return (process.matches() && !only.parked() ? program(process) : process(only))
+        return (only.parked() ? process(only) : shortForm(only.label()))
                 + (only.kept() ? " (ended, --at-least)" : "")
                 + share
-                + mark;
+                + (only.revoked() ? REVOKED : "");
+    }
+
+    private static String shortForm(String label) {
+        String known = SHORT_FORMS.get(label);
+        if (known == null) {
+            Matcher process = PROCESS.matcher(label);
+            known = process.matches() ? program(process) : process(label);
+            if (SHORT_FORMS.size() >= MAX_SHORT_FORMS) {
+                SHORT_FORMS.clear();
+            }
+            SHORT_FORMS.put(label, known);
+        }
+        return known;
     }
 
     /** Returns a sentence about the holders that the server has cut from its list; empty if the list is complete. */
@@ -119,8 +140,10 @@ public final class LockWords {
     }
 
     private static String program(Matcher process) {
-        return TerminalText.of(process.group("identity")
-                + process.group("program").replaceFirst("^claviger run ", "") + " on " + process.group("host"));
+        String program = process.group("program");
+        return TerminalText.of(
+                process.group("identity") + (program.startsWith(RUN) ? program.substring(RUN.length()) : program)
+                        + " on " + process.group("host"));
     }
 
     /** Describes a holder that has ended before its minimum time. */
@@ -150,12 +173,17 @@ public final class LockWords {
             return seconds + "s";
         }
         if (seconds < 3_600) {
-            return String.format(Locale.ROOT, "%dm %02ds", seconds / 60, seconds % 60);
+            return seconds / 60 + "m " + twoDigits(seconds % 60) + "s";
         }
         if (seconds < 86_400) {
-            return String.format(Locale.ROOT, "%dh %02dm", seconds / 3_600, seconds / 60 % 60);
+            return seconds / 3_600 + "h " + twoDigits(seconds / 60 % 60) + "m";
         }
-        return String.format(Locale.ROOT, "%dd %02dh", seconds / 86_400, seconds / 3_600 % 24);
+        return seconds / 86_400 + "d " + twoDigits(seconds / 3_600 % 24) + "h";
+    }
+
+    /** A formatter would take longer than all other work for the row of a listing. */
+    private static String twoDigits(long number) {
+        return number < 10 ? "0" + number : Long.toString(number);
     }
 
     /** Formats a number with its noun: {@code 1 reader}, {@code 12,000 readers}. */
@@ -164,7 +192,7 @@ public final class LockWords {
     }
 
     public static String number(long number) {
-        return String.format(Locale.ROOT, "%,d", number);
+        return number >= 0 && number < 1_000 ? Long.toString(number) : String.format(Locale.ROOT, "%,d", number);
     }
 
     public static String mebibytes(long bytes) {

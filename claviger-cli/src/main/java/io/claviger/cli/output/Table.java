@@ -3,7 +3,6 @@ package io.claviger.cli.output;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -47,7 +46,8 @@ public final class Table {
 
     private final List<Column> columns;
     private final int terminalWidth;
-    private final List<List<String>> page = new ArrayList<>();
+    private final List<String[]> page = new ArrayList<>();
+    private final StringBuilder line = new StringBuilder();
     private int[] widths = {};
 
     public Table(List<Column> columns, int terminalWidth) {
@@ -65,7 +65,11 @@ public final class Table {
 
     /** Adds a row and escapes its texts. {@link #lines} returns the row. */
     public void add(List<String> cells) {
-        page.add(cells.stream().map(TerminalText::of).toList());
+        String[] row = new String[cells.size()];
+        for (int i = 0; i < row.length; i++) {
+            row[i] = TerminalText.of(cells.get(i));
+        }
+        page.add(row);
     }
 
     /** Returns whether no row waits to be printed. */
@@ -87,7 +91,7 @@ public final class Table {
         if (widths.length == 0) {
             List<String> titles = columns.stream().map(Column::title).toList();
             widths = fit(titles);
-            lines.add(line(titles));
+            lines.add(line(titles.toArray(String[]::new)));
         }
         page.forEach(row -> lines.add(line(row)));
         page.clear();
@@ -107,7 +111,7 @@ public final class Table {
                 .map(i -> Math.max(
                         TerminalText.width(titles.get(i)),
                         page.stream()
-                                .mapToInt(row -> TerminalText.width(row.get(i)))
+                                .mapToInt(row -> TerminalText.width(row[i]))
                                 .max()
                                 .orElse(0)))
                 .toArray();
@@ -136,20 +140,31 @@ public final class Table {
         return widest;
     }
 
-    private String line(List<String> cells) {
-        return IntStream.range(0, cells.size())
-                .mapToObj(i -> cell(cells.get(i), columns.get(i).align(), widths[i]))
-                .collect(Collectors.joining(GAP))
-                .stripTrailing();
+    private String line(String[] cells) {
+        line.setLength(0);
+        for (int i = 0; i < cells.length; i++) {
+            Align align = columns.get(i).align();
+            String text = terminalWidth == UNLIMITED ? cells[i] : cut(cells[i], align, widths[i]);
+            int blanks = widths[i] - TerminalText.width(text);
+            pad(align == Align.RIGHT ? blanks : 0);
+            line.append(text);
+            pad(align == Align.RIGHT ? 0 : blanks);
+            line.append(GAP);
+        }
+        return line.toString().stripTrailing();
     }
 
-    private String cell(String text, Align align, int width) {
+    private void pad(int blanks) {
+        if (blanks > 0) {
+            line.append(" ".repeat(blanks));
+        }
+    }
+
+    private static String cut(String text, Align align, int width) {
         return switch (align) {
-            case LEFT -> TerminalText.padRight(text, width);
-            case RIGHT -> TerminalText.padLeft(text, width);
-            case CUT -> TerminalText.padRight(terminalWidth == UNLIMITED ? text : TerminalText.cut(text, width), width);
-            case CUT_START ->
-                TerminalText.padRight(terminalWidth == UNLIMITED ? text : TerminalText.cutStart(text, width), width);
+            case LEFT, RIGHT -> text;
+            case CUT -> TerminalText.cut(text, width);
+            case CUT_START -> TerminalText.cutStart(text, width);
         };
     }
 }

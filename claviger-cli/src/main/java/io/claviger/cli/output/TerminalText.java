@@ -71,7 +71,8 @@ public final class TerminalText {
     /** Returns whether a text is printable ASCII. A listing may have millions of such texts. */
     private static boolean isPlain(String text) {
         for (int i = 0; i < text.length(); i++) {
-            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+            char c = text.charAt(i);
+            if (c < ' ' || c > '~') {
                 return false;
             }
         }
@@ -99,11 +100,15 @@ public final class TerminalText {
 
     /** Returns the text if it fits. Otherwise returns an ellipsis and the end of the text. */
     public static String cutStart(String text, int columns) {
-        String end = text;
-        while (width(end) > columns - (end.equals(text) ? 0 : width(CUT))) {
-            end = end.substring(end.offsetByCodePoints(0, 1));
+        int excess = width(text) - columns;
+        if (excess <= 0) {
+            return text;
         }
-        return end.equals(text) ? text : CUT + end;
+        int at = 0;
+        for (excess += width(CUT); excess > 0 && at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+            excess -= width(text.codePointAt(at));
+        }
+        return CUT + text.substring(at);
     }
 
     /** Divides a text into lines of at most this many columns, if its words allow it. */

@@ -50,6 +50,9 @@ class ListingTest {
         assertThat(TerminalText.cut("日本語", 5)).isEqualTo("日本…");
         assertThat(TerminalText.cut("日本語", 4)).isEqualTo("日…");
         assertThat(TerminalText.cut("ab", 0)).isEmpty();
+        assertThat(TerminalText.cutStart("日本語", 6)).isEqualTo("日本語");
+        assertThat(TerminalText.cutStart("日本語", 5)).isEqualTo("…本語");
+        assertThat(TerminalText.cutStart("🔑🔑ab", 4)).isEqualTo("…ab");
         assertThat(TerminalText.padRight("日", 4)).isEqualTo("日  ");
         assertThat(TerminalText.padLeft("日", 4)).isEqualTo("  日");
     }
