@@ -19,10 +19,11 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 
 /**
  * A session that sends commands in large frames. It keeps nothing about its locks, so the collector of this process does not disturb a
- * measurement. It lives for ten minutes, also without its connection.
+ * measurement. By default it lives for ten minutes, also without its connection.
  */
 final class BulkSession implements Closeable {
     private static final int COMMANDS_PER_FRAME = 4_000;
@@ -35,10 +36,15 @@ final class BulkSession implements Closeable {
     private long sequence;
 
     BulkSession(int port) throws IOException {
+        this(port, "", () -> Limits.MAX_SESSION_TTL_NANOS);
+    }
+
+    /** @param ttlNanos is asked when the connection is open */
+    BulkSession(int port, String password, LongSupplier ttlNanos) throws IOException {
         this.port = port;
         socket = connect(port);
         in = input(socket);
-        send(List.of(new Request.Open("", Limits.MAX_SESSION_TTL_NANOS, "bulk")));
+        send(List.of(new Request.Open(password, ttlNanos.getAsLong(), "bulk")));
         opened = expect(Response.Opened.class, receive().get(0));
     }
 

@@ -11,24 +11,22 @@ import io.claviger.lab.LiveHeap;
 import io.claviger.lab.Load;
 import io.claviger.lab.Result;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.stream.Stream;
 
 /** Measures how long a large state delays other clients, its listings, a restart, and the heap of a lock. */
 public final class ScaleRun {
-    private static final String USAGE = "ScaleRun program=FILE folder=DIR port=N [size=100000] [out=FILE]";
+    private static final String USAGE = "ScaleRun program=FILE folder=DIR port=N http=N [size=100000] [out=FILE]";
 
     /** Each session needs a connection of its own, so there are fewer sessions than locks. */
     private static final int LOCKS_PER_SESSION = 10;
 
-    private static final int CONNECTIONS = 50;
+    private static final int MAX_EXPIRING = 10_000;
+
+    /** Runs with fewer locks only show that the benchmark works, so they do not pause. */
+    private static final int LEAST_MEASURED = 100_000;
 
     /** The log grows by at most 10 MB a second, until a snapshot replaces it. */
     private static final int COMMANDS_PER_WRITE = 200;
@@ -38,6 +36,7 @@ public final class ScaleRun {
     private final String program;
     private final Path folder;
     private final int port;
+    private final int http;
     private final int size;
     private final SplittableRandom keys = new SplittableRandom(1);
     private final Result figures = new Result();
@@ -46,6 +45,7 @@ public final class ScaleRun {
         program = given.text("program");
         folder = Path.of(given.text("folder"));
         port = (int) given.number("port", 0, 1, 65_535);
+        http = (int) given.number("http", 0, 1, 65_535);
         size = (int) given.number("size", 100_000, 1_000, 1_000_000);
     }
 
@@ -63,7 +63,8 @@ public final class ScaleRun {
     private boolean measure(String out) throws IOException, InterruptedException {
         figures.put("size", size);
         boolean kept = measureLocks();
-        measureRecordsAndSessions();
+        kept &= measureRecordsAndSessions();
+        measureListings();
         figures.put("lost", kept ? 0 : 1).print(out);
         return kept;
     }
@@ -97,54 +98,48 @@ public final class ScaleRun {
         }
     }
 
-    private void measureRecordsAndSessions() throws IOException, InterruptedException {
+    private boolean measureRecordsAndSessions() throws IOException, InterruptedException {
         try (ScaleServer server = server("records")) {
             server.awaitGrant();
             try (Bystander other = new Bystander(server.url());
                     BulkSession bulk = new BulkSession(port)) {
                 int sessions = size / LOCKS_PER_SESSION;
-                openSessions(sessions);
+                ManySessions many = new ManySessions(port, server.url());
+                many.open(sessions);
                 put("sessions", other.during(() -> server.list(sessions, "sessions")));
+                put("expiry", many.expire(Math.min(sessions, MAX_EXPIRING), other));
                 bulk.apply(size, ScaleRun::write, Event.RecordPut.class);
                 put("kv_list", other.during(() -> server.list(size, "kv", "list")));
+                return other.hasItsLock();
             }
         }
     }
 
+    private void measureListings() throws IOException, InterruptedException {
+        ListingsRun listings = new ListingsRun(figures, http, size);
+        Path own = Files.createDirectories(folder.resolve("listings"));
+        try (ScaleServer server = new ScaleServer(program, own, port, listings.options(own))) {
+            listings.measure(server);
+        }
+    }
+
     /** Makes the log longer, but not the state. */
-    private static void writeUntilSnapshot(ScaleServer server, BulkSession bulk)
-            throws IOException, InterruptedException {
+    private void writeUntilSnapshot(ScaleServer server, BulkSession bulk) throws IOException, InterruptedException {
         Command nothing =
                 new Command.DeleteRecord(Origin.NONE, "x".repeat(Limits.MAX_RECORD_KEY_LENGTH), -1, Optional.empty());
         while (!server.hasSnapshot()) {
             bulk.apply(COMMANDS_PER_WRITE, i -> nothing, Event.Reply.class);
-            Thread.sleep(PAUSE_MILLIS);
+            pause(PAUSE_MILLIS);
         }
     }
 
     /** The first requests load classes, or wait for the client to reconnect. */
-    private static void warmUp(Bystander other) throws IOException, InterruptedException {
-        other.during(() -> Thread.sleep(1_000));
+    private void warmUp(Bystander other) throws IOException, InterruptedException {
+        other.during(() -> pause(1_000));
     }
 
-    private void openSessions(int count) {
-        ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
-        try {
-            Stream.generate(() -> CompletableFuture.runAsync(this::openSession, threads))
-                    .limit(count)
-                    .toList()
-                    .forEach(CompletableFuture::join);
-        } finally {
-            threads.shutdownNow();
-        }
-    }
-
-    private void openSession() {
-        try {
-            new BulkSession(port).close();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+    private void pause(int millis) throws InterruptedException {
+        Thread.sleep(size < LEAST_MEASURED ? 0 : millis);
     }
 
     private Command acquire(int number) {

@@ -1,5 +1,6 @@
 package io.claviger.lab.bench.scale;
 
+import io.claviger.engine.Limits;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -14,15 +15,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A durable server in a process of its own, and the commands that ask it. */
+/** A server in a process of its own, and the commands that ask it. */
 final class ScaleServer implements AutoCloseable {
     private final String program;
     private final Path folder;
     private final int port;
+    private final List<String> options;
     private Process process;
     private long launchNanos;
 
+    /** Starts a durable server. */
     ScaleServer(String program, Path folder, int port) throws IOException {
+        this(program, folder, port, List.of("--data-dir", folder + "/data", "--http-port", "0"));
+    }
+
+    ScaleServer(String program, Path folder, int port, List<String> options) throws IOException {
+        this.options = options;
         this.program = program;
         this.folder = folder;
         this.port = port;
@@ -30,8 +38,9 @@ final class ScaleServer implements AutoCloseable {
     }
 
     private Process launch() throws IOException {
-        List<String> words = new ArrayList<>(List.of(program, "serve", "--data-dir", folder + "/data"));
-        words.addAll(List.of("--text-port", "" + port, "--grpc-port", "0", "--http-port", "0", "--ipc-socket", "off"));
+        List<String> words = new ArrayList<>(List.of(program, "serve"));
+        words.addAll(options);
+        words.addAll(List.of("--text-port", "" + port, "--grpc-port", "0", "--ipc-socket", "off"));
         launchNanos = System.nanoTime();
         return new ProcessBuilder(words)
                 .redirectErrorStream(true)
@@ -45,6 +54,26 @@ final class ScaleServer implements AutoCloseable {
 
     long pid() {
         return process.pid();
+    }
+
+    double cpuSeconds() {
+        return process.info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+    }
+
+    /** Waits until the server opens a session. */
+    BulkSession awaitSession(String password) throws IOException, InterruptedException {
+        while (process.isAlive()) {
+            try {
+                return new BulkSession(port, password, () -> Limits.MAX_SESSION_TTL_NANOS);
+            } catch (ConnectException notYet) {
+                Thread.sleep(10);
+            }
+        }
+        throw ended();
+    }
+
+    private IOException ended() {
+        return new IOException("the server has ended, see " + folder.resolve("server.log"));
     }
 
     /** Waits until the server grants a lock. Returns the seconds since its start. */
@@ -63,7 +92,7 @@ final class ScaleServer implements AutoCloseable {
                 Thread.sleep(10);
             }
         }
-        throw new IOException("the server has ended, see " + folder.resolve("server.log"));
+        throw ended();
     }
 
     /** Kills the server and starts it again. Returns the seconds from that start to the first grant. */
@@ -81,11 +110,19 @@ final class ScaleServer implements AutoCloseable {
 
     /** Runs a command that lists something, and checks that it prints at least this many lines. */
     void list(int lines, String... command) throws IOException, InterruptedException {
+        listAs("", lines, command);
+    }
+
+    /** Does the same with a password, unless it is empty. */
+    void listAs(String password, int lines, String... command) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of(program));
         words.addAll(List.of(command));
         words.addAll(List.of("--url", url()));
         ProcessBuilder builder = new ProcessBuilder(words).redirectError(Redirect.INHERIT);
         builder.environment().remove("CLAVIGER_JAVA_OPTS");
+        if (!password.isEmpty()) {
+            builder.environment().put("CLAVIGER_PASSWORD", password);
+        }
         Process listing = builder.start();
         long printed;
         try (BufferedReader output = listing.inputReader()) {
