@@ -159,7 +159,12 @@ class DatabaseE2eTest {
         install("checked");
         assertThat(run(1, url, "doctor")).contains("permission denied", "GRANT");
         install("checked", "--grant", "app");
-        assertThat(run(1, url, "doctor")).contains("It is a primary", "A lock was granted", "without fsync");
+        assertThat(run(1, url, "doctor"))
+                .contains("It is a primary", "A lock was granted", "without fsync")
+                .doesNotContain("To upgrade");
+        sql("CREATE OR REPLACE FUNCTION checked.schema_version(OUT version int, OUT oldest_client int) LANGUAGE sql"
+                + " SECURITY DEFINER AS 'SELECT 2, oldest_client FROM checked.setting'");
+        assertThat(run(1, url, "doctor")).contains("schema 2", "To upgrade");
         sql("UPDATE checked.setting SET oldest_client = 99");
         assertThat(run(125, url, "ls")).contains("newer", "Upgrade");
     }

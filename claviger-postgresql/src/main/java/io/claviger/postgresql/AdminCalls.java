@@ -22,6 +22,11 @@ final class AdminCalls {
     private final Database database;
     private final Database.Settings settings;
 
+    /** The sessions that follow the last page, and the id of that page's last session. */
+    private List<SessionView> nextSessions = List.of();
+
+    private long lastSession;
+
     AdminCalls(Database database, Database.Settings settings) {
         this.database = database;
         this.settings = settings;
@@ -39,9 +44,7 @@ final class AdminCalls {
         } else if (request instanceof Request.ReadLock read) {
             return locks(sequence, Range.of(read.name()), 1, read.maxWaiters());
         } else if (request instanceof Request.ListSessions list) {
-            List<SessionView> all =
-                    database.query("list_sessions", AdminCalls::sessions, list.after(), list.limit() + 1);
-            return new Response.Sessions(sequence, page(all, list.limit()), all.size() > list.limit());
+            return sessions(list);
         } else if (request instanceof Request.ReadStatus) {
             return new Response.Status(sequence, database.query("status", AdminCalls::state));
         } else if (request instanceof Request.Apply apply && apply.command() instanceof Command.Revoke revoke) {
@@ -101,6 +104,18 @@ final class AdminCalls {
             }
         }
         return locks;
+    }
+
+    /** The database reads all claims to count those of a session, so one query serves all pages of a listing. */
+    private Response sessions(Request.ListSessions list) throws SQLException {
+        List<SessionView> all = !nextSessions.isEmpty() && list.after() == lastSession
+                ? nextSessions
+                : database.query("list_sessions", AdminCalls::sessions, list.after(), Integer.MAX_VALUE);
+        List<SessionView> page = page(all, list.limit());
+        boolean more = all.size() > page.size();
+        nextSessions = more ? all.subList(page.size(), all.size()) : List.of();
+        lastSession = more ? page.get(page.size() - 1).id() : 0;
+        return new Response.Sessions(list.sequence(), page, more);
     }
 
     private static List<SessionView> sessions(ResultSet rows) throws SQLException {

@@ -126,6 +126,11 @@ final class Database implements AutoCloseable {
         }
     }
 
+    /** Returns whether the schema had the routines of {@link ShortCalls} at the time of {@link #check}. */
+    boolean hasShortRoutines() {
+        return version >= 3;
+    }
+
     /** Returns whether there may be a pooler, which loses notifications. {@link #check} finds that out. */
     boolean isPooled() {
         return pooled;

@@ -16,8 +16,8 @@ public final class PostgresSchema {
     /** The default name of the schema: {@value}. */
     public static final String DEFAULT_NAME = "claviger";
 
-    /** The version of the schema that this client installs. It also works with version 1. */
-    public static final int VERSION = 2;
+    /** The version of the schema that this client installs. It also works with the earlier versions. */
+    public static final int VERSION = 3;
 
     /** PostgreSQL cuts longer identifiers. */
     private static final int MAX_NAME_BYTES = 63;

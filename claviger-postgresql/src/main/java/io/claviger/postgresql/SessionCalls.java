@@ -63,6 +63,7 @@ final class SessionCalls implements AutoCloseable {
     private final SessionMemory memory;
     private final Inbox inbox;
     private final Client client;
+    private final ShortCalls shortCalls;
     private final Set<OwnerKey> waiting = new HashSet<>();
 
     /** The grants that the client knows of, with their tokens; 0 = unknown. */
@@ -86,6 +87,7 @@ final class SessionCalls implements AutoCloseable {
         this.memory = memory;
         this.inbox = inbox;
         this.client = client;
+        this.shortCalls = new ShortCalls(database);
     }
 
     /** Opens or continues the session, and answers its requests until it or the stream ends. */
@@ -212,16 +214,7 @@ final class SessionCalls implements AutoCloseable {
     private void exchange(String purpose, List<Request.Apply> commands, boolean verifies, List<Response> confirmations)
             throws SQLException {
         long begun = System.nanoTime();
-        List<Reply> replies = Commands.replies(database.call(
-                "commit_exchange",
-                session,
-                secret.text(),
-                attachment,
-                acknowledged,
-                purpose,
-                new Database.Batch(Commands.array(commands)),
-                Commands.keys(waiting),
-                Commands.keys(verifies ? holding.keySet() : Set.of())));
+        List<Reply> replies = call(purpose, commands, verifies);
         callNanos = System.nanoTime() - begun;
         List<Response> notices = new ArrayList<>();
         List<Response> answers = new ArrayList<>();
@@ -257,8 +250,29 @@ final class SessionCalls implements AutoCloseable {
         }
     }
 
+    private List<Reply> call(String purpose, List<Request.Apply> commands, boolean verifies) throws SQLException {
+        if (commands.size() == 1 && purpose.isEmpty() && !verifies && waiting.isEmpty()) {
+            Reply reply = shortCalls.attempt(
+                    new ShortCalls.Caller(session, secret, attachment, acknowledged), commands.get(0));
+            if (reply != null) {
+                return List.of(reply);
+            }
+        }
+        return Commands.replies(database.call(
+                "commit_exchange",
+                session,
+                secret.text(),
+                attachment,
+                acknowledged,
+                purpose,
+                new Database.Batch(Commands.array(commands)),
+                Commands.keys(waiting),
+                Commands.keys(verifies ? holding.keySet() : Set.of())));
+    }
+
     /** Notes the new state of a key. If the client did not end its grant itself, it is told of the loss. */
     private void track(OwnerKey key, Event event, List<Response> notices) {
+        shortCalls.note(key, event);
         waiting.remove(key);
         if (event instanceof Event.Renewed) {
             holding.putIfAbsent(key, 0L);

@@ -1,4 +1,4 @@
--- Claviger's locks and records in PostgreSQL, schema version 2. Needs no superuser and no extension.
+-- Claviger's locks and records in PostgreSQL, schema version 3. Needs no superuser and no extension.
 -- It is one statement, so it takes effect as a whole or not at all. It installs the schema, upgrades an older one,
 -- or adds what a restore has left out. Otherwise it changes nothing.
 --
@@ -12,8 +12,7 @@
 --   3. A call never waits for the row of another session.
 --   4. A call commits before it answers, so no gate ever waits for a client.
 --   5. A call never waits for a table. It would deadlock with a restore, and PostgreSQL might cancel the restore.
--- No view or function that is new in version 2 depends on an older object, so
--- pg_restore --clean can load a dump of version 1.
+-- No view or function depends on an object of an earlier version than its own, so pg_restore --clean can load an older dump.
 -- Names, keys and labels are UTF-8 in bytea, because text cannot contain U+0000. Durations are nanoseconds.
 
 DO $install$
@@ -25,6 +24,7 @@ DECLARE
     installed int;
     complete boolean;
     fresh boolean;
+    subscribed boolean;
     routine text;
     other pg_catalog.record;
 BEGIN
@@ -35,9 +35,9 @@ PERFORM FROM pg_depend, pg_seclabel LIMIT 0;
 IF to_regprocedure($$"claviger".schema_version()$$) IS NOT NULL AND to_regclass($$"claviger".setting$$) IS NOT NULL THEN
     installed := (SELECT version FROM "claviger".schema_version());
 END IF;
-complete := installed = 2
+complete := installed = 3
     AND NOT EXISTS (SELECT FROM unnest('{counter, origin, session_pkey, claim_pkey, claim_lock_place_idx,
-            claim_session_idx, record_pkey, record_until_idx, live, locks, runs}'::text[]) name
+            claim_session_idx, claim_name_idx, record_pkey, record_until_idx, live, locks, runs}'::text[]) name
         WHERE to_regclass($$"claviger".$$ || name) IS NULL)
     AND NOT EXISTS (SELECT FROM unnest('{
             clock, later, nanos, gate, enter, slack, next_number, wake, announce, expire, finish, settle,
@@ -45,7 +45,8 @@ complete := installed = 2
             is_recovered, check_loaded, recover, restored, resume, repeated, acquire, change, write,
             open_session, exchange, sweep, unlock, begin_safely, commit_exchange, commit_resume, commit_open,
             commit_sweep, commit_unlock, readable, field, list_runs, schema_version, holders, records,
-            list_claims, list_sessions, status}'::text[]) name
+            list_claims, list_sessions, status, short_acquire, short_release, commit_acquire, commit_release,
+            list_live}'::text[]) name
         WHERE to_regproc($$"claviger".$$ || name) IS NULL)
     AND NOT EXISTS (SELECT FROM pg_proc
         WHERE oid = to_regproc($$"claviger".exchange$$) AND proacl IS NULL AND pg_has_role(proowner, 'USAGE'));
@@ -55,7 +56,7 @@ IF complete AND current_setting('transaction_isolation') = 'read committed'
     complete := (SELECT count(*) = 1 FROM "claviger".setting)
         AND EXISTS (SELECT FROM pg_trigger WHERE tgfoid = to_regproc($$"claviger".forget_origin$$));
 END IF;
-IF complete OR installed > 2 THEN
+IF complete OR installed > 3 THEN
     RAISE NOTICE 'Claviger''s schema is already installed, in version %. Nothing was changed', installed;
     RETURN;
 END IF;
@@ -94,10 +95,10 @@ CREATE TABLE IF NOT EXISTS setting (
     tables        oid,                              -- changes when a dump is restored
     lineage       text                              -- changes when a standby is promoted, or the data is copied
 );
-ALTER TABLE setting REPLICA IDENTITY FULL, SET (vacuum_truncate = off);
 -- A logical replica needs the key of version 1 for as long as its publisher has it.
-IF NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = 'setting'::regclass) THEN
-    ALTER TABLE setting DROP CONSTRAINT IF EXISTS setting_pkey;
+subscribed := EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = 'setting'::regclass);
+IF to_regclass('setting_pkey') IS NOT NULL AND NOT subscribed THEN
+    ALTER TABLE setting DROP CONSTRAINT setting_pkey;
 END IF;
 
 -- Has one row, which describes itself. A copy of the row has another xmin, or is in another file.
@@ -109,7 +110,10 @@ CREATE TABLE IF NOT EXISTS origin (
     ended     bigint NOT NULL,                      -- sessions up to this id have ended, even if their rows return
     addresses text[]                                -- at which clients have reached this server
 );
-ALTER TABLE origin REPLICA IDENTITY FULL, SET (vacuum_truncate = off);
+-- ALTER TABLE would lock the clients out, even if it changed nothing.
+FOR other IN SELECT relname FROM pg_class WHERE oid IN ('setting'::regclass, 'origin'::regclass) AND relreplident <> 'f' LOOP
+    EXECUTE format('ALTER TABLE %I REPLICA IDENTITY FULL, SET (vacuum_truncate = off)', other.relname);
+END LOOP;
 
 IF to_regtype('reply') IS NULL THEN
     CREATE TYPE reply AS (seq bigint, answer text, key uuid, number bigint);
@@ -165,7 +169,9 @@ CREATE TABLE IF NOT EXISTS record (
     version bigint NOT NULL,
     until   timestamptz
 );
-ALTER TABLE record SET (vacuum_truncate = off);
+IF NOT EXISTS (SELECT FROM pg_class WHERE oid = 'record'::regclass AND 'vacuum_truncate=off' = ANY (reloptions)) THEN
+    ALTER TABLE record SET (vacuum_truncate = off);
+END IF;
 
 -- A restore that could not drop a table leaves it without its key, and with rows twice.
 IF to_regclass('session_pkey') IS NULL THEN
@@ -446,7 +452,7 @@ BEGIN
     LOCK origin, setting IN SHARE ROW EXCLUSIVE MODE;
     t := clock();
     SELECT * INTO o FROM origin WHERE writer = xmin::text AND claims = 'claim'::regclass AND database = current_database();
-    SELECT 2, 1, coalesce(max(nullif(pause, usual)), usual), coalesce(max(longest_ttl), '0'), max(paused_until),
+    SELECT 3, 1, coalesce(max(nullif(pause, usual)), usual), coalesce(max(longest_ttl), '0'), max(paused_until),
            max(started), NULL, max(lineage) INTO s FROM setting;
     restored := o.ended IS NULL OR (SELECT count(*) FROM setting, origin) <> 1 OR (SELECT min(version) FROM setting) < 2
         OR EXISTS (SELECT FROM unnest('{1, 2, 4}'::int[]) part
@@ -811,6 +817,71 @@ BEGIN
     RETURN answers;
 END $$;
 
+-- The short routines apply a lone command of the usual kind, with less CPU time than exchange() and with the same result.
+-- In any other case they return NULL. Their transaction must then be rolled back, and the client calls exchange().
+-- Both follow rule 2: RETURNING takes the gate when the session is locked, and the next statement has a newer snapshot.
+
+-- Takes an unused name, and returns the token. A lease of 0 means none.
+CREATE OR REPLACE FUNCTION short_acquire(me bigint, my_secret uuid, my_attachment int, acknowledged bigint, seq bigint,
+                                         k uuid, lock_name bytea, amount int, size int, lease_nanos bigint,
+                                         renewed boolean, who bytea) RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE
+    l bytea := sha256(lock_name);
+    alive_until timestamptz;
+    my_label bytea;
+    taken text;
+    n bigint;
+    t timestamptz;
+BEGIN
+    LOCK session, claim, origin IN ACCESS SHARE MODE NOWAIT;
+    UPDATE session SET attachment = my_attachment, prior_seq = last_seq, last_seq = seq, replies = '{}'
+    WHERE id = me AND secret = my_secret AND attachment <= my_attachment AND last_seq < seq
+      AND (replies[cardinality(replies)].seq > acknowledged) IS NOT TRUE
+      AND started = pg_postmaster_start_time() AND tables = tableoid
+      AND EXISTS (SELECT FROM origin o WHERE me > ended AND writer = o.xmin::text AND database = current_database()
+                  AND file = pg_relation_filepath(o.tableoid) AND claims = 'claim'::regclass)
+    RETURNING until, label, pg_advisory_xact_lock('claim'::regclass::oid::int, gate(l)) INTO alive_until, my_label, taken;
+    t := clock();
+    IF (alive_until >= t) IS NOT TRUE THEN
+        RETURN NULL;
+    END IF;
+    n := nextval('counter');
+    IF n <= date_part('epoch', clock_timestamp()) * 1000000 - slack() THEN
+        n := next_number();
+    END IF;
+    INSERT INTO claim (key, lock, place, name, capacity, permits, session, lease, automatic, since, actor, label, token, until)
+    SELECT k, l, n, lock_name, size, amount, me, nullif(lease_nanos, 0), renewed, t, who, my_label, n,
+           later(t, nullif(lease_nanos, 0))
+    WHERE NOT EXISTS (SELECT FROM claim WHERE lock = l);
+    RETURN CASE WHEN FOUND THEN n END;
+END $$;
+
+-- Releases a grant that has no minimum hold time and no claim behind it, and returns its token.
+CREATE OR REPLACE FUNCTION short_release(me bigint, my_secret uuid, my_attachment int, acknowledged bigint, seq bigint,
+                                         k uuid, lock_name bytea) RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE
+    l bytea := sha256(lock_name);
+    alive_until timestamptz;
+    taken text;
+    n bigint;
+BEGIN
+    LOCK session, claim, origin IN ACCESS SHARE MODE NOWAIT;
+    UPDATE session SET attachment = my_attachment, prior_seq = last_seq, last_seq = seq, replies = '{}'
+    WHERE id = me AND secret = my_secret AND attachment <= my_attachment AND last_seq < seq
+      AND (replies[cardinality(replies)].seq > acknowledged) IS NOT TRUE
+      AND started = pg_postmaster_start_time() AND tables = tableoid
+      AND EXISTS (SELECT FROM origin o WHERE me > ended AND writer = o.xmin::text AND database = current_database()
+                  AND file = pg_relation_filepath(o.tableoid) AND claims = 'claim'::regclass)
+    RETURNING until, pg_advisory_xact_lock('claim'::regclass::oid::int, gate(l)) INTO alive_until, taken;
+    -- IS TRUE makes the planner use the key. OFFSET 0 saves the setup of a join.
+    DELETE FROM claim c
+    WHERE key = k AND (lock = l) IS TRUE AND session = me AND token IS NOT NULL AND kept_until IS NULL
+      AND alive_until IS NOT NULL AND least(until, alive_until) >= clock()
+      AND NOT EXISTS (SELECT FROM claim o WHERE o.lock = l AND o.place > c.place OFFSET 0)
+    RETURNING token INTO n;
+    RETURN n;
+END $$;
+
 -- Deletes expired rows that no client has asked for (L8). Returns true if the caller should call it again.
 CREATE OR REPLACE FUNCTION sweep() RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
@@ -907,6 +978,40 @@ BEGIN
     END IF;
 END $$;
 
+CREATE OR REPLACE PROCEDURE commit_acquire(me bigint, secret uuid, attachment int, acknowledged bigint, seq bigint,
+                                           key uuid, name bytea, permits int, capacity int, lease bigint,
+                                           automatic boolean, actor bytea, INOUT result bigint DEFAULT NULL)
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('transaction_isolation') <> 'read committed' OR current_setting('synchronous_commit') <> 'on'
+       OR current_setting('client_min_messages') = 'error' THEN
+        CALL "claviger".begin_safely();
+    END IF;
+    result := "claviger".short_acquire(me, secret, attachment, acknowledged, seq, key, name, permits, capacity, lease,
+                                       automatic, actor);
+    IF result IS NULL THEN
+        ROLLBACK;
+    ELSE
+        COMMIT;
+    END IF;
+END $$;
+
+CREATE OR REPLACE PROCEDURE commit_release(me bigint, secret uuid, attachment int, acknowledged bigint, seq bigint,
+                                           key uuid, name bytea, INOUT result bigint DEFAULT NULL)
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_setting('transaction_isolation') <> 'read committed' OR current_setting('synchronous_commit') <> 'on'
+       OR current_setting('client_min_messages') = 'error' THEN
+        CALL "claviger".begin_safely();
+    END IF;
+    result := "claviger".short_release(me, secret, attachment, acknowledged, seq, key, name);
+    IF result IS NULL THEN
+        ROLLBACK;
+    ELSE
+        COMMIT;
+    END IF;
+END $$;
+
 CREATE OR REPLACE PROCEDURE commit_resume(me bigint, secret uuid, answered bigint, INOUT result text DEFAULT NULL)
 LANGUAGE plpgsql AS $$
 BEGIN
@@ -942,18 +1047,21 @@ END $$;
 
 -- Queries take no gate. A client that is paused while it reads a long answer therefore blocks no other client.
 -- The price: a holder or record is missing for a moment if its renewal is still being committed when its time ends (P6).
--- This view has no keys.
-IF to_regclass('live') IS NULL THEN
-CREATE VIEW live AS
+-- No query joins two tables: for tables that were empty at their last ANALYZE, PostgreSQL would choose a quadratic plan.
+
+-- This view has no keys. OFFSET 0 makes it look up the session of a claim only once.
+CREATE OR REPLACE VIEW live AS
 SELECT c.lock, c.place, c.name, c.capacity, c.permits, c.token, coalesce(c.session, 0) AS session,
        CASE WHEN NOT c.parked THEN c.label END AS label, CASE WHEN NOT e.ended THEN c.actor END AS actor,
        c.revoked, c.parked AND NOT e.ended AS parked, e.ended OR (c.session IS NULL AND NOT c.parked) AS kept,
        nanos(n.t - c.since) AS age_nanos,
        nanos(CASE WHEN e.ended THEN c.kept_until ELSE c.until END - n.t) AS left_nanos
-FROM claim c CROSS JOIN (SELECT clock() AS t) n LEFT JOIN session s ON s.id = c.session AND s.until >= n.t
-     CROSS JOIN LATERAL (SELECT ((c.session IS NOT NULL AND s.id IS NULL) OR c.until < n.t) IS TRUE AS ended) e
+FROM claim c CROSS JOIN clock() n (t)
+     CROSS JOIN LATERAL (
+         SELECT (c.until < n.t OR (c.session IS NOT NULL
+                                   AND (SELECT s.until >= n.t FROM session s WHERE s.id = c.session) IS NOT TRUE)) IS TRUE
+         OFFSET 0) e (ended)
 WHERE NOT e.ended OR (c.kept_until > n.t AND NOT c.revoked);
-END IF;
 
 -- Returns UTF-8 as text, or with escapes if the encoding of the database lacks one of its characters.
 CREATE OR REPLACE FUNCTION readable(bytes bytea) RETURNS text LANGUAGE plpgsql STABLE STRICT AS $$
@@ -964,28 +1072,39 @@ EXCEPTION WHEN data_exception THEN
 END $$;
 
 -- Returns a field of application/x-www-form-urlencoded text.
-CREATE OR REPLACE FUNCTION field(form text, name text) RETURNS text LANGUAGE sql STABLE AS $$
-    SELECT readable(string_agg(coalesce(decode(part[1], 'hex'), convert_to(replace(part[2], '+', ' '), 'UTF8')), '' ORDER BY n))
-    FROM regexp_matches(split_part(split_part('&' || form, '&' || name || '=', 2), '&', 1), '%([0-9A-Fa-f]{2})|([^%]+)', 'g')
-         WITH ORDINALITY parts (part, n)
-$$;
+CREATE OR REPLACE FUNCTION field(form text, name text) RETURNS text LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    encoded text := replace(split_part(split_part('&' || form, '&' || name || '=', 2), '&', 1), '+', ' ');
+BEGIN
+    IF strpos(encoded, '%') = 0 THEN
+        RETURN nullif(encoded, '');
+    END IF;
+    RETURN (SELECT readable(string_agg(coalesce(decode(part[1], 'hex'), convert_to(part[2], 'UTF8')), '' ORDER BY n))
+            FROM regexp_matches(encoded, '%([0-9A-Fa-f]{2})|([^%]+)', 'g') WITH ORDINALITY parts (part, n));
+END $$;
 
 -- Reads the records of run-once jobs, as io.claviger.once.JobRun does. Other records and unknown fields are left out.
 CREATE OR REPLACE FUNCTION list_runs()
 RETURNS TABLE (job text, key text, state text, attempts int, host text, started timestamptz, duration interval,
                exit_status int, token bigint) LANGUAGE plpgsql AS $$
 DECLARE
-    path text[];
+    path text;
     form text;
+    lock_name bytea;
+    checked bytea;
+    tokens bigint[];
 BEGIN
     FOR path, form IN
-        SELECT regexp_match(encode(r.key, 'escape'), '^.claviger/once/(.+)/((?:[^/%]|%2F|%25)+)$'), encode(r.value, 'escape')
+        SELECT encode(substr(r.key, length('.claviger/once/') + 1), 'escape'), encode(r.value, 'escape')
         FROM record r WHERE r.key > '.claviger/once/' AND r.key < '.claviger/once0' AND (r.until < clock()) IS NOT TRUE
         ORDER BY r.key
     LOOP
+        CONTINUE WHEN path !~ '^.+/(?:[^/%]|%2F|%25)+$';
+        key := split_part(path, '/', -1);
+        lock_name := decode(left(path, -length(key) - 1), 'escape');
         BEGIN
-            job := readable(decode(path[1], 'escape'));
-            key := replace(replace(readable(decode(path[2], 'escape')), '%2F', '/'), '%25', '%');
+            job := readable(lock_name);
+            key := replace(replace(readable(decode(key, 'escape')), '%2F', '/'), '%25', '%');
             state := field(form, 'state');
             attempts := field(form, 'attempts');
             host := field(form, 'host');
@@ -998,15 +1117,24 @@ BEGIN
         END;
         CONTINUE WHEN key = ' '; -- The summary of a job.
         CONTINUE WHEN field(form, 'format') IS DISTINCT FROM '1' OR num_nulls(job, state, attempts, started, token) > 0;
-        IF state = 'running' AND NOT EXISTS (SELECT FROM holders(decode(path[1], 'escape')) h
-                                             WHERE h.token = list_runs.token AND NOT h.kept) THEN
-            state := 'abandoned';
+        IF state = 'running' THEN
+            IF lock_name IS DISTINCT FROM checked THEN
+                checked := lock_name;
+                tokens := ARRAY(SELECT h.token FROM holders(lock_name) h WHERE NOT h.kept);
+            END IF;
+            state := CASE WHEN token = ANY (tokens) THEN 'running' ELSE 'abandoned' END;
         END IF;
         RETURN NEXT;
     END LOOP;
 END $$;
 
--- Two views for people with psql.
+CREATE OR REPLACE FUNCTION list_live()
+RETURNS TABLE (place bigint, name bytea, capacity int, permits int, token bigint, label bytea, revoked boolean,
+               parked boolean, kept boolean, age_nanos bigint, left_nanos bigint) LANGUAGE sql AS $$
+    SELECT place, name, capacity, permits, token, label, revoked, parked, kept, age_nanos, left_nanos FROM live
+$$;
+
+-- Two views for people with psql. Only a function can have its own settings for the planner.
 CREATE OR REPLACE VIEW runs AS SELECT * FROM list_runs();
 
 CREATE OR REPLACE VIEW locks AS
@@ -1015,10 +1143,10 @@ SELECT readable(name) AS name,
             WHEN revoked THEN 'revoked' ELSE 'holds' END AS state,
        readable(label) AS client, permits, capacity, token,
        age_nanos / 1000 * interval '1 microsecond' AS age, left_nanos / 1000 * interval '1 microsecond' AS lease_left
-FROM live ORDER BY live.name, place;
+FROM list_live() live ORDER BY live.name, place;
 
 CREATE OR REPLACE FUNCTION schema_version(OUT version int, OUT oldest_client int) LANGUAGE sql
-AS $$ SELECT greatest(max(version), 2), greatest(max(oldest_client), 1) FROM setting $$;
+AS $$ SELECT greatest(max(version), 3), greatest(max(oldest_client), 1) FROM setting $$;
 
 CREATE OR REPLACE FUNCTION holders(lock_name bytea) RETURNS SETOF live LANGUAGE plpgsql AS $$
 BEGIN
@@ -1052,28 +1180,43 @@ BEGIN
 END $$;
 
 -- Lists the claims of up to most names from first to last: for each name up to 1,000 grants, and then its oldest waiters.
--- Only the first row of a name contains the name.
+-- Only the first row of a name contains the name. The rows come in the order of claim_name_idx, so it reads only one page.
 CREATE OR REPLACE FUNCTION list_claims(first bytea, last bytea, most int, most_waiters int)
 RETURNS TABLE (name bytea, capacity int, used bigint, waiting bigint, permits int, token bigint, session bigint,
                label bytea, actor bytea, revoked boolean, parked boolean, kept boolean, age_nanos bigint,
-               left_nanos bigint) LANGUAGE sql AS $$
-    SELECT CASE WHEN position = 1 THEN name END, capacity, used, waiting, permits, token, session, label, actor,
-           revoked, parked, kept, age_nanos, left_nanos
-    FROM (SELECT *, dense_rank() OVER (ORDER BY name) AS rank,
-                 row_number() OVER (PARTITION BY name ORDER BY token, place) AS position,
-                 count(token) OVER whole AS grants, count(*) FILTER (WHERE token IS NULL) OVER whole AS waiting,
-                 sum(permits) FILTER (WHERE token IS NOT NULL) OVER whole AS used
-          FROM live WHERE name BETWEEN first AND last WINDOW whole AS (PARTITION BY name)) c
-    WHERE rank <= most AND (position = 1 OR position <= least(grants, 1000) OR position - grants BETWEEN 1 AND most_waiters)
-    ORDER BY rank, position
-$$;
+               left_nanos bigint) LANGUAGE plpgsql AS $$
+#variable_conflict use_column
+BEGIN
+    FOR name, capacity, used, waiting, permits, token, session, label, actor, revoked, parked, kept, age_nanos, left_nanos IN
+        SELECT CASE WHEN position = 1 THEN name END, capacity, used, claims - grants, permits, token, session, label, actor,
+               revoked, parked, kept, age_nanos, left_nanos
+        FROM (SELECT *, row_number() OVER whole AS position, count(*) OVER whole AS claims, count(token) OVER whole AS grants,
+                     sum(permits) FILTER (WHERE token IS NOT NULL) OVER whole AS used
+              FROM (SELECT substr(name, 1, 2048) AS head, * FROM live) l
+              WHERE head BETWEEN substr(first, 1, 2048) AND substr(last, 1, 2048) AND name BETWEEN first AND last
+              WINDOW whole AS (PARTITION BY head, name ORDER BY token, place
+                               ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)) c
+        WHERE position = 1 OR position <= least(grants, 1000) OR position - grants BETWEEN 1 AND most_waiters
+        ORDER BY c.head, c.name, c.token, c.place
+    LOOP
+        IF name IS NOT NULL THEN
+            EXIT WHEN most <= 0;
+            most := most - 1;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
 
+-- Reads all claims, because an index of their sessions would slow each grant. So ask for all sessions at once.
 CREATE OR REPLACE FUNCTION list_sessions(after bigint, most int)
 RETURNS TABLE (id bigint, label bytea, attachment int, age_nanos bigint, left_nanos bigint, claims bigint)
 LANGUAGE sql AS $$
-    SELECT id, label, attachment, nanos(clock() - since), nanos(until - clock()), c.claims
-    FROM session LEFT JOIN (SELECT session, count(*) AS claims FROM live GROUP BY 1) c ON c.session = id
-    WHERE id > after AND until >= clock() ORDER BY id LIMIT most
+    SELECT s.id, label, attachment, nanos(t - since), nanos(until - t), c.claims
+    FROM clock() t,
+         (SELECT id, sum(n) FROM (SELECT id, 0 FROM session UNION ALL SELECT session, 1 FROM live) owners (id, n)
+          WHERE id > after GROUP BY id) c (id, claims),
+         LATERAL (SELECT * FROM session WHERE id = c.id AND until >= t OFFSET 0) s
+    ORDER BY c.id LIMIT most
 $$;
 
 CREATE OR REPLACE FUNCTION status(OUT schema_version int, OUT server text, OUT uptime_nanos bigint, OUT synced boolean,
@@ -1089,15 +1232,19 @@ $$;
 -- ---------------------------------------------------------------------------------------------- rights and first rows
 
 FOREACH routine IN ARRAY '{open_session, exchange, holders, records, sweep, unlock, schema_version, list_claims,
-                           list_sessions, list_runs, status, recover, restored, resume, forget_origin}'::text[] LOOP
+                           list_sessions, list_runs, list_live, status, recover, restored, resume, forget_origin,
+                           short_acquire, short_release}'::text[] LOOP
     EXECUTE format('ALTER FUNCTION %I SECURITY %s SET search_path FROM CURRENT SET lock_timeout = 2000 SET jit = off',
                    routine, CASE WHEN routine IN ('unlock', 'restored') THEN 'INVOKER' ELSE 'DEFINER' END);
 END LOOP;
 -- The tables are often empty when PostgreSQL makes a plan, and large when it uses the plan. So demand index scans.
-FOREACH routine IN ARRAY '{exchange, holders, records, sweep, unlock}'::text[] LOOP
+FOREACH routine IN ARRAY '{exchange, short_acquire, short_release, holders, records, sweep, unlock, list_claims,
+                           list_sessions, list_runs, list_live, status}'::text[] LOOP
     EXECUTE format('ALTER FUNCTION %I SET plan_cache_mode = force_generic_plan SET enable_seqscan = off'
                    || ' SET enable_bitmapscan = off', routine);
 END LOOP;
+-- A sort would read all following pages too. An incremental sort stays allowed.
+ALTER FUNCTION list_claims SET enable_sort = off SET enable_incremental_sort = on SET enable_indexscan = on;
 -- The roles of an older version get the same rights on the new objects.
 IF NOT EXISTS (SELECT FROM pg_proc, aclexplode(proacl) WHERE oid = 'exchange'::regproc AND grantee = 0) OR fresh THEN
     REVOKE ALL ON ALL FUNCTIONS IN SCHEMA "claviger" FROM PUBLIC;
@@ -1105,6 +1252,7 @@ END IF;
 FOR other IN
     SELECT grantee, $$EXECUTE ON ALL FUNCTIONS IN SCHEMA "claviger"$$ AS rights
     FROM pg_proc, aclexplode(proacl) WHERE oid = 'exchange'::regproc
+    UNION SELECT grantee, 'EXECUTE ON FUNCTION list_live' FROM pg_proc, aclexplode(proacl) WHERE oid = 'clock'::regproc
     UNION SELECT grantee, privilege_type || ' ON origin, runs' FROM pg_class, aclexplode(relacl) WHERE oid = 'record'::regclass
 LOOP
     EXECUTE format('GRANT %s TO %s', other.rights, coalesce(nullif(other.grantee, 0)::regrole::text, 'PUBLIC'));
@@ -1117,7 +1265,14 @@ IF to_regrole('pg_database_owner') IS NOT NULL THEN
     GRANT SELECT ON counter, setting, origin, session, claim, record TO pg_database_owner;
 END IF;
 
--- This comes late, because it blocks the clients until the commit.
+-- A logical replica finds a row by its old values, so only the publisher may change it.
+UPDATE setting SET version = 3 WHERE version = 2 AND NOT subscribed;
+
+-- These come late, because they block the clients until the commit.
+IF to_regclass('claim_name_idx') IS NULL THEN
+    -- An entry of a B-tree index has at most 2,704 bytes.
+    CREATE INDEX claim_name_idx ON claim (substr(name, 1, 2048));
+END IF;
 IF NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'claim'::regclass AND tgname = 'truncated') THEN
     CREATE TRIGGER truncated AFTER TRUNCATE ON claim EXECUTE FUNCTION forget_origin();
 END IF;
@@ -1125,11 +1280,11 @@ END IF;
 -- Notes where the tables are now, so that even the first failover is noticed.
 IF fresh THEN
     INSERT INTO setting (version, oldest_client, started, tables, lineage)
-    VALUES (2, 1, pg_postmaster_start_time(), 'session'::regclass, lineage());
+    VALUES (3, 1, pg_postmaster_start_time(), 'session'::regclass, lineage());
 END IF;
 IF fresh OR installed = 1 THEN
     -- Version 1 overlooks a copy from a template. Without a start, recover() compares the lineage.
-    UPDATE setting SET version = 2, started = CASE WHEN lineage = lineage() THEN started END;
+    UPDATE setting SET version = 3, started = CASE WHEN lineage = lineage() THEN started END;
     PERFORM note_origin(0, '{}');
     -- Version 1 has not noted its addresses. They are unknown until the next heartbeat.
     UPDATE origin SET addresses = NULL WHERE NOT fresh;

@@ -35,7 +35,7 @@ class AdminTest {
             admin.forEachSession(session -> sessions.add(session.label() + session.claims()));
             assertThat(sessions).containsExactly("holder1", "waiter1");
             RemoteAdmin.ServerStatus status = admin.status();
-            assertThat(status.version()).startsWith("PostgreSQL ").endsWith("schema 2");
+            assertThat(status.version()).startsWith("PostgreSQL ").endsWith("schema 3");
             assertThat(List.of(status.holders(), status.waiters())).containsExactly(1L, 1L);
 
             assertThat(admin.unlock("a", Grants.ofToken(held.token().value() + 1), Urgency.NOW))

@@ -64,9 +64,9 @@ class BadSetupTest {
     @Test
     void refusesANewerSchemaUnlessThatServesOldClients() {
         String schema = server.install();
-        server.sql("UPDATE " + schema + ".setting SET version = 3");
+        server.sql("UPDATE " + schema + ".setting SET version = 4");
         server.config(schema).build().connect().close();
-        server.sql("UPDATE " + schema + ".setting SET oldest_client = 3");
+        server.sql("UPDATE " + schema + ".setting SET oldest_client = 4");
         assertRefused(server.config(schema).build()::connect, ConnectFailure.SCHEMA_TOO_NEW, "Upgrade Claviger");
     }
 

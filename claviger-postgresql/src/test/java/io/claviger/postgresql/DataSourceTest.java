@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.LockOptions;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -56,17 +58,16 @@ class DataSourceTest {
 
     @Test
     void commitsDurablyAndInReadCommittedWhateverThePoolHasSet() throws Exception {
-        server.sql("""
-                SET search_path = %s;
-                ALTER TABLE claim ADD settings text
-                DEFAULT current_setting('transaction_isolation') || ', ' || current_setting('synchronous_commit')""".formatted(schema));
+        ClaimLog log = new ClaimLog(server, schema);
         try (HikariDataSource pool = pool(2)) {
             pool.addDataSourceProperty("options", "-c synchronous_commit=off -c search_path=nowhere");
-            try (LockClient client = config(pool).build().connect()) {
-                var unused = client.lock("a").acquire();
+            try (LockClient client = TestServer.connectQuietly(config(pool).sessionTtl(Duration.ofMinutes(10)))) {
+                client.lock("a").acquire().release();
+                var unused = client.lock("a", LockOptions.atLeast(TestServer.PATIENCE))
+                        .acquire();
 
-                assertThat(server.sql("SELECT settings FROM " + schema + ".claim"))
-                        .isEqualTo("read committed, on");
+                assertThat(log.take("routine || '=' || settings"))
+                        .isEqualTo("acquire=read committed/on release=read committed/on exchange=read committed/on");
             }
         }
     }

@@ -14,6 +14,6 @@ class FirstVersionContractTest extends DatabaseContract {
 
     @Override
     String install(TestServer database) {
-        return database.installFirstVersion();
+        return database.install(1);
     }
 }

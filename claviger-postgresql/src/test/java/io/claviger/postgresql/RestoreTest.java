@@ -280,7 +280,7 @@ class RestoreTest {
 
     @Test
     void P3_anUpgradeNoticesThatVersion1WasCopiedFromATemplate() throws IOException {
-        Files.writeString(server.folder().resolve("first.sql"), TestServer.firstVersion("claviger"));
+        Files.writeString(server.folder().resolve("first.sql"), TestServer.released(1, "claviger"));
         assertThat(
                         server.shell(
                                 "createdb first; sql first -f first.sql; createdb -T first second; sql second -f schema.sql -c 'SELECT claviger.recover()'"))

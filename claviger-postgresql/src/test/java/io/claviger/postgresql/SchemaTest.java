@@ -14,41 +14,72 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the installation, the upgrade, the repair and the views. */
 class SchemaTest {
     private final TestServer server = TestServer.shared();
 
-    @Test
-    void P11_anUpgradeByAnotherRoleKeepsLocksQueuesAndRights() throws Exception {
-        server.sql(
-                "CREATE ROLE migrator; CREATE ROLE worker LOGIN; CREATE SCHEMA upgraded AUTHORIZATION migrator; SET ROLE migrator; "
-                        + TestServer.firstVersion("upgraded") + """
-                GRANT USAGE ON SCHEMA upgraded TO worker; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA upgraded TO worker;
-                GRANT ALL ON ALL TABLES IN SCHEMA upgraded TO worker; GRANT ALL ON upgraded.counter TO worker""");
-        PostgresConfig config = server.config("upgraded").user("worker").build();
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void P11_anUpgradeByAnotherRoleKeepsLocksQueuesAndRights(int version) throws Exception {
+        String schema = "upgraded" + version;
+        server.sql("""
+                CREATE ROLE %1$s_owner; CREATE ROLE %1$s_worker LOGIN; CREATE ROLE %1$s_viewer;
+                CREATE SCHEMA %1$s AUTHORIZATION %1$s_owner; SET ROLE %1$s_owner; %2$s
+                GRANT USAGE ON SCHEMA %1$s TO %1$s_worker, %1$s_viewer; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA %1$s TO %1$s_worker;
+                GRANT ALL ON ALL TABLES IN SCHEMA %1$s TO %1$s_worker; GRANT ALL ON %1$s.counter TO %1$s_worker;
+                GRANT SELECT ON %1$s.locks TO %1$s_viewer; GRANT EXECUTE ON FUNCTION %1$s.clock, %1$s.nanos TO %1$s_viewer""".formatted(schema, TestServer.released(version, schema)));
+        PostgresConfig config = server.config(schema).user(schema + "_worker").build();
         try (LockClient holder = config.connect();
                 LockClient waiter = config.connect()) {
             Lease held = holder.lock("a").acquire();
             CompletableFuture<Lease> next = waiter.lock("a").acquireAsync();
             assertThat(waiter.holders("a")).hasSize(1);
 
-            server.sql(PostgresSchema.sql("upgraded"));
+            server.sql(PostgresSchema.sql(schema));
             // Replicas run either version at their start, with their own role.
-            server.sql("SET ROLE worker; " + PostgresSchema.sql("upgraded") + TestServer.firstVersion("upgraded"));
+            server.sql("SET ROLE " + schema + "_worker; " + PostgresSchema.sql(schema)
+                    + TestServer.released(version, schema));
 
             held.renew();
-            assertThat(server.sql("SELECT addresses FROM upgraded.origin")).contains(":" + server.port());
+            assertThat(server.sql("SELECT version || ' ' || addresses::text FROM %1$s.setting, %1$s.origin"
+                            .formatted(schema)))
+                    .startsWith("3 ")
+                    .contains(":" + server.port());
+            try (Connection viewer = server.connect()) {
+                TestServer.sql(viewer, "SET ROLE " + schema + "_viewer");
+                assertThat(TestServer.sql(viewer, "SELECT count(*) FROM " + schema + ".locks"))
+                        .isEqualTo("2");
+            }
             assertThat(next).isNotDone();
             held.release();
             assertThat(next.get().token()).isGreaterThan(held.token());
             try (RemoteAdmin admin = config.connectAdmin()) {
-                assertThat(admin.status().version()).endsWith("schema 2");
+                assertThat(admin.status().version()).endsWith("schema 3");
                 assertThat(admin.unlock("a", RemoteAdmin.Grants.all(), RemoteAdmin.Urgency.NOW))
                         .isEqualTo(1);
             }
         }
+        ClaimLog log = new ClaimLog(server, schema);
+        try (LockClient client = TestServer.connectQuietly(config.toBuilder())) {
+            client.lock("b").acquire().release();
+            assertThat(log.take("routine")).isEqualTo("acquire release");
+        }
+    }
+
+    @Test
+    void P11_anUpgradeOfVersion2WorksBesideADump_andHidesNoRestore() throws Exception {
+        String schema = server.install(2);
+        // A copy of this row has another xmin.
+        server.sql("UPDATE " + schema + ".origin SET writer = writer");
+        try (Connection dump = server.connect()) {
+            TestServer.sql(dump, "SET search_path = " + schema);
+            TestServer.sql(dump, "BEGIN; LOCK setting, origin, session, claim, record IN ACCESS SHARE MODE");
+            server.sql(PostgresSchema.sql(schema));
+        }
+        assertThat(server.sql("SELECT " + schema + ".recover() > '0'")).isEqualTo("t");
     }
 
     @ParameterizedTest
@@ -91,16 +122,19 @@ class SchemaTest {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @CsvSource({"1, true", "2, true", "2, false"})
     @Tag("full")
-    void P1_aDumpOfVersion1CanReplaceVersion2() throws Exception {
-        String schema = server.installFirstVersion();
-        server.shell("pg_dump -Fc -f first.dump -n " + schema);
+    void P1_anOlderDumpCanReplaceTheSchemaUnderARunningClient(int version, boolean upgrades) throws Exception {
+        String schema = server.install(version);
+        server.shell("pg_dump -Fc -f older.dump -n " + schema);
         server.sql(PostgresSchema.sql(schema));
         try (LockClient client = server.config(schema).build().connect()) {
             Lease before = client.lock("a").acquire();
-            server.shell("pg_restore --clean --if-exists -d postgres first.dump -n " + schema);
-            server.sql(PostgresSchema.sql(schema));
+            server.shell("pg_restore --clean --if-exists -d postgres older.dump -n " + schema);
+            if (upgrades) {
+                server.sql(PostgresSchema.sql(schema));
+            }
             assertThat(server.sql("SELECT " + schema + ".recover() > '0'")).isEqualTo("t");
             server.sql("UPDATE " + schema + ".setting SET paused_until = NULL");
             assertThat(client.lock("a").acquire().token()).isGreaterThan(before.token());

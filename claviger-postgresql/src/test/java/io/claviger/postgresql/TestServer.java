@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.claviger.LockClient;
+import io.claviger.test.VirtualTime;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -19,10 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /** A server that {@code lab/database} has started. Without its programs, the test is skipped. */
 final class TestServer implements AutoCloseable {
@@ -160,15 +164,16 @@ final class TestServer implements AutoCloseable {
         return schema;
     }
 
-    /** Installs a new schema as it was released in version 1, and returns its name. */
-    String installFirstVersion() {
+    /** Installs a new schema as an earlier version was released, and returns its name. */
+    String install(int version) {
         String schema = "locks" + SCHEMAS.incrementAndGet();
-        sql(firstVersion(schema));
+        sql(released(version, schema));
         return schema;
     }
 
-    static String firstVersion(String schema) {
-        try (InputStream in = Objects.requireNonNull(TestServer.class.getResourceAsStream("schema-1.sql"))) {
+    static String released(int version, String schema) {
+        try (InputStream in =
+                Objects.requireNonNull(TestServer.class.getResourceAsStream("schema-" + version + ".sql"))) {
             return new String(in.readAllBytes(), UTF_8).replace("\"claviger\"", schema);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
@@ -185,6 +190,20 @@ final class TestServer implements AutoCloseable {
                 .schema(schema)
                 .connectTimeout(PATIENCE)
                 .sessionTtl(PATIENCE.multipliedBy(2));
+    }
+
+    /** Opens a client without notifications, whose time stands still. So no heartbeat shares a call with one of its commands. */
+    static LockClient connectQuietly(PostgresConfig.Builder builder) {
+        PostgresConfig config = builder.listen(false).build();
+        LockClient client = LockClient.over(config.connectBackend(new VirtualTime(), config.newConnector(false)));
+        var unused = client.holders("behind the first heartbeat");
+        return client;
+    }
+
+    Database.Settings settings(String schema) {
+        PGSimpleDataSource source = new PGSimpleDataSource();
+        source.setUrl(jdbcUrl());
+        return new Database.Settings(new ConnectionSource.Borrowed(source), schema, Optional.empty(), PATIENCE, false);
     }
 
     Connection connect() throws SQLException {
