@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2153
 # Lets warm clients of Claviger and of its peers take turns; to be sourced after common.sh. The caller sets WORK, WHAT, ROUNDS, and
-# PEER: the peer for each kind of names.
+# PEER: the peers for each kind of names. The peer 'base' is another build of Claviger.
 read -ra client_flags <<<"${CLIENT_FLAGS:--Xms512m -Xmx512m -XX:+UseSerialGC}"
 
 # Starts the client of a service: start_client SERVICE ADDRESS SERVER_PID
@@ -26,9 +26,10 @@ rounds() {
   local what service result
   for _ in $(seq "$1"); do
     for what in $WHAT; do
-      for service in claviger "${PEER[${what%:*}]}"; do
+      for service in claviger ${PEER[${what%:*}]}; do
         echo "names=${what%:*} threads=${what#*:} measure=${MEASURE:-500}" >&"${INPUT[$service]}"
         read -r result <&"${OUTPUT[$service]}"
+        [ "$service" != base ] || result=${result/\"claviger\"/\"base\"}
         echo "$result"
       done
     done
@@ -50,7 +51,7 @@ column() {
   grep "\"service\": \"$1\", \"names\": \"$2\", \"threads\": $3," "$RESULTS" | values "$4"
 }
 ratio() {
-  paste <(column claviger "$2" "$3" "$4") <(column "$1" "$2" "$3" "$4") | awk '{print $1 / $2}' | spread
+  paste <(column claviger "$2" "$3" "$4") <(column "$1" "$2" "$3" "$4") | awk '$2 > 0 {print $1 / $2}' | spread
 }
 row() {
   local service=$1 names=$2 threads=$3 key
@@ -62,11 +63,11 @@ row() {
   echo
 }
 table() {
-  local peer=$1 names=$2 threads=$3
+  local peers=$1 peer names=$2 threads=$3
   shift 3
   printf '%-12s' ""
   printf '%-36s ' "$@"
   echo
   row claviger "$names" "$threads" "$@"
-  row "$peer" "$names" "$threads" "$@"
+  for peer in $peers; do row "$peer" "$names" "$threads" "$@"; done
 }
