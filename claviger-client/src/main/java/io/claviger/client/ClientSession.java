@@ -75,7 +75,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
         Timers timers = new Timers();
         this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
         this.pings = new Pings(settings, time, connector::execute, listener, timers);
-        this.queue = new SendQueue(heartbeats::sent, connector.framesUnderWay());
+        this.queue =
+                new SendQueue(heartbeats::sent, connector.framesUnderWay(), new Gathering(time, connector::isShared));
         this.outage = new OutageRules(settings, time, queue);
         this.reconnection = new Reconnection(settings, time, connector::execute, this);
     }
@@ -213,6 +214,9 @@ final class ClientSession implements Outbox, Reconnection.Target {
                     flushing = false;
                     return;
                 }
+                if (queue.awaitsCallers()) {
+                    break;
+                }
                 frame = queue.next(now());
             }
             // Outside the monitor, so that no caller waits meanwhile. Frames are made on the loop only, so the buffer
@@ -220,6 +224,9 @@ final class ClientSession implements Outbox, Reconnection.Target {
             to.send(frame);
             pings.sent();
         }
+        // The requests arrive as tasks of the loop, so this task must not wait for them.
+        Polling.giveWay();
+        connector.execute(flushTask);
     }
 
     // ------------------------------------------------------------------------------------------ receiving, on the loop

@@ -37,6 +37,11 @@ public interface Connector extends AutoCloseable {
     /** Lets a thread other than the callers receive the next responses. */
     default void readInBackground() {}
 
+    /** Returns whether one thread writes and reads a socket for several callers. */
+    default boolean isShared() {
+        return false;
+    }
+
     /** Returns what the servers can do. */
     default Set<Capability> capabilities() {
         return EnumSet.allOf(Capability.class);

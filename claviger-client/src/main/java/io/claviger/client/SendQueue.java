@@ -54,6 +54,7 @@ final class SendQueue {
     private final ArrayDeque<Long> underWay = new ArrayDeque<>();
 
     private final int maxUnderWay;
+    private final Gathering gathering;
 
     private long frame;
     private boolean heldBack;
@@ -62,13 +63,15 @@ final class SendQueue {
     private long firstOfConnection = 1;
 
     /** Creates a queue; see {@link Connector#framesUnderWay}. */
-    SendQueue(HeartbeatSent heartbeatSent, int maxUnderWay) {
+    SendQueue(HeartbeatSent heartbeatSent, int maxUnderWay, Gathering gathering) {
+        this.gathering = gathering;
         this.maxUnderWay = maxUnderWay;
         this.heartbeatSent = heartbeatSent;
     }
 
     void add(PendingRequest request) {
         unsent.add(request);
+        gathering.asked();
     }
 
     void addUnnumbered(Request request) {
@@ -135,7 +138,7 @@ final class SendQueue {
 
     /** Returns whether a numbered request is unsent or unanswered. */
     boolean hasRequests() {
-        return !unsent.isEmpty() || unanswered.floor() + 1 < unanswered.nextNumber();
+        return !unsent.isEmpty() || unanswered.span() > 0;
     }
 
     List<PendingRequest> unanswered() {
@@ -150,8 +153,13 @@ final class SendQueue {
         return !unnumbered.isEmpty() || !resend.isEmpty() || (!unsent.isEmpty() && takesUnsent());
     }
 
+    /** Returns whether the next frame should wait a moment for more requests. Heartbeats and repeated requests never wait. */
+    boolean awaitsCallers() {
+        return unnumbered.isEmpty() && resend.isEmpty() && gathering.awaitsCallers();
+    }
+
     private boolean takesUnsent() {
-        return !heldBack && underWay.size() < maxUnderWay && !unanswered.isFull();
+        return !heldBack && underWay.size() < (gathering.isActive() ? 1 : maxUnderWay) && !unanswered.isFull();
     }
 
     /** Makes the next frame. The buffer is valid until another frame is made. */
@@ -218,6 +226,9 @@ final class SendQueue {
         while (!underWay.isEmpty() && underWay.getFirst() <= unanswered.floor()) {
             underWay.removeFirst();
         }
+        if (request != null && request.sent != null) {
+            gathering.answered(request.sent.nanos(), unsent.size() + unanswered.span());
+        }
         return request;
     }
 
@@ -271,6 +282,7 @@ final class SendQueue {
         unnumbered.clear();
         unanswered.clear();
         underWay.clear();
+        gathering.stop();
         times.clear();
         frame = 0;
         return dropped;

@@ -232,8 +232,8 @@ final class SocketConnector implements Connector {
         }
     }
 
-    /** Returns whether the background thread writes and reads for all threads of this client. */
-    boolean isShared() {
+    @Override
+    public boolean isShared() {
         return sharing.isShared();
     }
 

@@ -27,8 +27,13 @@ final class Unanswered {
         return highest + 1;
     }
 
+    /** Returns how many commands were sent since the oldest unanswered one, including it. */
+    int span() {
+        return (int) (highest - floor);
+    }
+
     boolean isFull() {
-        return highest - floor >= MAX;
+        return span() >= MAX;
     }
 
     /** Adds a command and gives it its number. */
