@@ -154,6 +154,10 @@ public final class ByteReader {
     /** Reads the number of elements, and then the elements. */
     public <T> List<T> readAll(Supplier<T> reader) {
         int count = readCount();
+        if (count <= 1) {
+            // Each lock of a listing has two such lists.
+            return count == 0 ? List.of() : List.of(reader.get());
+        }
         List<T> elements = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             elements.add(reader.get());

@@ -14,7 +14,11 @@ import io.claviger.cli.output.Table.Align;
 import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
+import io.claviger.client.RemoteAdmin.LockPage;
+import io.claviger.spi.Callbacks;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** {@code claviger ls}: lists the locks in use. */
 @Command(
@@ -68,17 +72,29 @@ public final class LsCommand extends AdminCommand {
         return !admin.locks(prefix, "", 1).locks().isEmpty();
     }
 
+    /** Reads the next page while it prints one, because both take about as long. */
+    private void forEachLock(RemoteAdmin admin, Consumer<Lock> print) {
+        LockPage page = admin.locks(prefix, "", RemoteAdmin.MAX_PAGE);
+        while (page.more() && !page.locks().isEmpty()) {
+            String last = page.locks().get(page.locks().size() - 1).name();
+            CompletableFuture<LockPage> next =
+                    CompletableFuture.supplyAsync(() -> admin.locks(prefix, last, RemoteAdmin.MAX_PAGE));
+            page.locks().forEach(print);
+            page = Callbacks.join(next);
+        }
+        page.locks().forEach(print);
+    }
+
     @Override
     protected int run() {
         try (RemoteAdmin admin = open()) {
             literal.checkPrefix(prefix, () -> hasLocks(admin));
             if (format.json) {
-                Json.printList(
-                        out(), "locks", list -> admin.forEachLock(prefix, lock -> list.accept(AdminJson.lock(lock))));
+                Json.printList(out(), "locks", list -> forEachLock(admin, lock -> list.accept(AdminJson.lock(lock))));
                 return 0;
             }
             Table table = table(columns());
-            admin.forEachLock(prefix, lock -> table.add(out(), row(lock)));
+            forEachLock(admin, lock -> table.add(out(), row(lock)));
             if (!table.finish(out())) {
                 complain("no lock is in use"
                         + (prefix.isEmpty() ? "" : " whose name begins with " + LockWords.quoted(prefix)));

@@ -47,7 +47,7 @@ public final class Table {
     private final List<Column> columns;
     private final int terminalWidth;
     private final List<String[]> page = new ArrayList<>();
-    private final StringBuilder line = new StringBuilder();
+    private final StringBuilder text = new StringBuilder();
     private int[] widths = {};
 
     public Table(List<Column> columns, int terminalWidth) {
@@ -87,19 +87,24 @@ public final class Table {
 
     /** Returns the rows that were added since the last call. The first call also returns the header. */
     public List<String> lines() {
-        List<String> lines = new ArrayList<>();
+        return takeText().lines().toList();
+    }
+
+    /** Returns those rows as one text. No cell has a line break, because it is escaped. */
+    private String takeText() {
+        text.setLength(0);
         if (widths.length == 0) {
             List<String> titles = columns.stream().map(Column::title).toList();
             widths = fit(titles);
-            lines.add(line(titles.toArray(String[]::new)));
+            appendLine(titles.toArray(String[]::new));
         }
-        page.forEach(row -> lines.add(line(row)));
+        page.forEach(this::appendLine);
         page.clear();
-        return lines;
+        return text.toString();
     }
 
     private void print(PrintWriter out) {
-        out.println(String.join(System.lineSeparator(), lines()));
+        out.print(takeText());
         out.flush();
         if (out.checkError()) {
             throw new OutputClosedException();
@@ -140,24 +145,24 @@ public final class Table {
         return widest;
     }
 
-    private String line(String[] cells) {
-        line.setLength(0);
+    private void appendLine(String[] cells) {
+        int start = text.length();
+        int blanks = 0;
         for (int i = 0; i < cells.length; i++) {
             Align align = columns.get(i).align();
-            String text = terminalWidth == UNLIMITED ? cells[i] : cut(cells[i], align, widths[i]);
-            int blanks = widths[i] - TerminalText.width(text);
-            pad(align == Align.RIGHT ? blanks : 0);
-            line.append(text);
-            pad(align == Align.RIGHT ? 0 : blanks);
-            line.append(GAP);
+            String cell = terminalWidth == UNLIMITED ? cells[i] : cut(cells[i], align, widths[i]);
+            int padding = Math.max(0, widths[i] - TerminalText.width(cell));
+            blanks += align == Align.RIGHT ? padding : 0;
+            if (!cell.isEmpty()) {
+                text.append(" ".repeat(blanks)).append(cell);
+                blanks = 0;
+            }
+            blanks += (align == Align.RIGHT ? 0 : padding) + GAP.length();
         }
-        return line.toString().stripTrailing();
-    }
-
-    private void pad(int blanks) {
-        if (blanks > 0) {
-            line.append(" ".repeat(blanks));
+        while (text.length() > start && Character.isWhitespace(text.charAt(text.length() - 1))) {
+            text.setLength(text.length() - 1);
         }
+        text.append(System.lineSeparator());
     }
 
     private static String cut(String text, Align align, int width) {
