@@ -9,7 +9,9 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -24,13 +26,18 @@ final class CrashClient implements AutoCloseable {
     private final CrashLoad load;
     private final String name;
     private final Process process;
+    private final Semaphore grants = new Semaphore(0);
     private volatile CountDownLatch held = new CountDownLatch(1);
 
-    /** Starts the process, which will hold the lock {@code name}. */
-    CrashClient(CrashLoad load, String uri, String name, long seed) throws IOException {
+    /** Starts the process with the client of a release, or else of this build. It will hold the lock {@code name}. */
+    CrashClient(CrashLoad load, String uri, String name, long seed, Optional<Release> release) throws IOException {
         this.load = load;
         this.name = name;
-        process = new ProcessBuilder(Load.command(CrashClient.class, "at=" + uri, "name=" + name, "seed=" + seed))
+        List<String> command = Load.command(CrashClient.class, "at=" + uri, "name=" + name, "seed=" + seed);
+        if (release.isPresent()) {
+            command.set(command.indexOf("-cp") + 1, release.get().classPath());
+        }
+        process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         Thread reader = new Thread(this::read, name);
@@ -47,6 +54,14 @@ final class CrashClient implements AutoCloseable {
     void awaitHolding() throws IOException, InterruptedException {
         if (!held.await(Patience.SECONDS, TimeUnit.SECONDS)) {
             throw new IOException("L1: a client process was not granted the free lock '" + name + "'");
+        }
+    }
+
+    /** Waits until the client has had a further grant. */
+    void awaitGrant() throws IOException, InterruptedException {
+        grants.drainPermits();
+        if (!grants.tryAcquire(Patience.SECONDS, TimeUnit.SECONDS)) {
+            throw new IOException("L1: the client process '" + name + "' is granted no lock");
         }
     }
 
@@ -74,6 +89,7 @@ final class CrashClient implements AutoCloseable {
                     held.countDown();
                 } else if (line.startsWith(GRANT)) {
                     load.add(grant(line.split(" ", -1)));
+                    grants.release();
                 } else {
                     load.violation(line);
                 }
@@ -103,6 +119,7 @@ final class CrashClient implements AutoCloseable {
             return () -> {
                 CrashLoad load = new CrashLoad(uri, seed, CrashClient::print, System.out::println);
                 load.startLocks();
+                load.startLoneClient(uri);
                 load.start("holder of " + name, random -> hold(load, name));
                 return System.in.read() < 0;
             };

@@ -30,14 +30,33 @@ final class CrashDatabase {
     private final long pauseSeconds;
     private int primary;
 
-    /** Starts the server, and installs the schema with this pause after a fail-over. */
-    CrashDatabase(Path folder, long pauseSeconds) throws IOException, InterruptedException {
+    /** Starts the server, and installs the schema of a release, or else of this build, with this pause after a fail-over. */
+    CrashDatabase(Path folder, long pauseSeconds, Optional<Release> release) throws IOException, InterruptedException {
         this.folder = folder;
         this.pauseSeconds = pauseSeconds;
         run(SCRIPT, "start", "postgresql", server(primary).toString());
         address = addressOf(primary);
-        sql(address, PostgresSchema.sql());
+        sql(address, release.isEmpty() ? PostgresSchema.sql() : schemaOf(release.get()));
         setPause(pauseSeconds);
+    }
+
+    private String schemaOf(Release release) throws IOException, InterruptedException {
+        Path file = folder.resolve("schema.sql");
+        run("sh", "-c", "\"$0\" schema >\"$1\"", release.launcher().toString(), file.toString());
+        return Files.readString(file);
+    }
+
+    void upgrade() throws IOException {
+        sql(address, PostgresSchema.sql());
+    }
+
+    /** Waits until a client releases a lock with the short routine. */
+    void awaitShortRoutine() throws IOException, InterruptedException {
+        long end = limit();
+        while (sql(address, "SELECT pid FROM pg_stat_activity WHERE query LIKE 'CALL %.commit_release(%'")
+                .isEmpty()) {
+            pauseBefore(end, "P12: no client calls the short routines");
+        }
     }
 
     private void setPause(long seconds) throws IOException {

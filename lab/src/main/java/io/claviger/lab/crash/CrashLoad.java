@@ -34,6 +34,7 @@ final class CrashLoad {
 
     private static final int WORKERS_PER_KIND = 3;
     private static final int MUTEXES = 3;
+    private static final int QUIET_MUTEXES = 64;
     private static final int SEMAPHORE_PERMITS = 3;
     private static final int PAUSE_MILLIS = 5;
 
@@ -61,6 +62,7 @@ final class CrashLoad {
     private final Consumer<Grant> grantObserver;
     private final Consumer<String> violationObserver;
     private final List<Worker> workers = new ArrayList<>();
+    private final List<LockClient> loneClients = new ArrayList<>();
     private final HistoryChecker history = new HistoryChecker();
     private final Queue<String> violations = new ConcurrentLinkedQueue<>();
     private final Queue<String> losses = new ConcurrentLinkedQueue<>();
@@ -94,6 +96,15 @@ final class CrashLoad {
 
     void startLocks() {
         startKind("Java lock client", this::lockWithJava);
+    }
+
+    /** Starts a worker with a client of its own, on names that are seldom busy. A database has short routines for its commands. */
+    void startLoneClient(String uri) {
+        LockClient lone = LockClient.connect(uri);
+        loneClients.add(lone);
+        start(
+                "lone client",
+                random -> use(lone.lock("quiet-" + random.nextInt(QUIET_MUTEXES), options(random)), 1, random));
     }
 
     /** Starts several workers that repeat a cycle. */
@@ -165,9 +176,17 @@ final class CrashLoad {
 
     private void lockWithJava(Random random) throws InterruptedException {
         boolean mutex = random.nextInt(4) > 0;
-        LockOptions options = random.nextBoolean() ? LEASE : LockOptions.DEFAULT;
+        LockOptions options = options(random);
         DistributedLock lock =
                 mutex ? client.lock(mutex(random), options) : client.semaphore("semaphore", SEMAPHORE_PERMITS, options);
+        use(lock, mutex ? 1 : SEMAPHORE_PERMITS, random);
+    }
+
+    private static LockOptions options(Random random) {
+        return random.nextBoolean() ? LEASE : LockOptions.DEFAULT;
+    }
+
+    private void use(DistributedLock lock, int capacity, Random random) throws InterruptedException {
         long asked = System.nanoTime();
         Optional<Lease> lease = random.nextInt(4) > 0 ? lock.acquire(Duration.ofMillis(500)) : lock.tryAcquire();
         if (lease.isEmpty()) {
@@ -177,7 +196,7 @@ final class CrashLoad {
         lease.get().onLost(reason -> lost(lock.name(), reason));
         long sure = hold(lease.get(), granted, TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HOLD_MILLIS)));
         long token = lease.get().token().value();
-        add(new Grant(lock.name(), 1, mutex ? 1 : SEMAPHORE_PERMITS, token, asked, granted, granted, sure));
+        add(new Grant(lock.name(), 1, capacity, token, asked, granted, granted, sure));
         lease.get().release();
     }
 
@@ -312,6 +331,7 @@ final class CrashLoad {
         Patience.PLAIN.run("the counter", () -> records.checkCounter(client.keyValues()));
         pulse.close();
         client.close();
+        loneClients.forEach(LockClient::close);
     }
 
     /** Checks that the locks with certain names vanish after all clients have closed (S9, L3). */

@@ -17,13 +17,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /** Disturbs a PostgreSQL database and its clients, and checks that they keep the rules of {@code docs/SPEC.md}. */
 public final class DatabaseRun {
     private static final String USAGE = "DatabaseRun folder=DIR [rounds=0] [minutes=0] (0 = no limit) [seed=N]"
-            + " [pause=N] (seconds after a fail-over)";
+            + " [pause=N] (seconds after a fail-over) [release=COMMIT=FILE]";
 
     /** The time to live of the sessions in this process. It is also the shortest safe pause after a fail-over. */
     private static final int SESSION_SECONDS = 9;
@@ -64,7 +65,11 @@ public final class DatabaseRun {
 
     private CrashClient mortal;
 
-    private DatabaseRun(CrashDatabase database, FaultProxy proxy, long seed) throws IOException {
+    /** A client of the last release, which runs beside those of this build. */
+    private final Optional<CrashClient> older;
+
+    private DatabaseRun(CrashDatabase database, FaultProxy proxy, long seed, Optional<Release> release)
+            throws IOException {
         this.database = database;
         this.proxy = proxy;
         this.seed = seed;
@@ -73,7 +78,11 @@ public final class DatabaseRun {
         restores = new Deck<>(
                 List.of("--exit-on-error", "--single-transaction", "--jobs=3", "--data-only"), random.nextLong());
         load = CrashLoad.started(uri(SESSION_SECONDS), seed);
+        load.startLoneClient(uri(SESSION_SECONDS));
         mortal = startMortal(0);
+        older = release.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new CrashClient(load, uri(SESSION_SECONDS), "older", ~seed & Long.MAX_VALUE, release));
     }
 
     /** Runs the rounds. The exit status is 1 if a rule was broken, and 2 for wrong options. */
@@ -83,12 +92,14 @@ public final class DatabaseRun {
             Path folder = Path.of(given.text("folder"));
             Rounds rounds = Rounds.of(given);
             long pause = given.number("pause", SESSION_SECONDS, 0, MAX_PAUSE_SECONDS);
+            Optional<Release> release =
+                    Release.parse(given.text("release", "")).stream().findFirst();
             given.finish();
             return () -> {
-                CrashDatabase database = new CrashDatabase(folder, pause);
+                CrashDatabase database = new CrashDatabase(folder, pause, release);
                 try (FaultProxy proxy = FaultProxy.to(database.address())) {
                     String options = " --postgresql" + (pause == SESSION_SECONDS ? "" : " --pause " + pause);
-                    return new DatabaseRun(database, proxy, rounds.seed()).run(rounds, options);
+                    return new DatabaseRun(database, proxy, rounds.seed(), release).run(rounds, options);
                 }
             };
         });
@@ -99,13 +110,17 @@ public final class DatabaseRun {
     }
 
     private CrashClient startMortal(int round) throws IOException {
-        return new CrashClient(load, uri(MORTAL_SESSION_SECONDS), "mortal-" + round, seed + round + 1);
+        return new CrashClient(
+                load, uri(MORTAL_SESSION_SECONDS), "mortal-" + round, seed + round + 1, Optional.empty());
     }
 
     private boolean run(Rounds rounds, String options) throws IOException, InterruptedException {
         long began = System.nanoTime();
         int done = 0;
         try {
+            if (older.isPresent()) {
+                upgrade(older.get());
+            }
             while (rounds.goOn(done, began) && !load.isBroken(done)) {
                 round(++done);
             }
@@ -113,6 +128,7 @@ public final class DatabaseRun {
             load.violation("round " + done + " ended early: " + failed);
         } finally {
             mortal.close();
+            older.ifPresent(CrashClient::close);
         }
         if (load.violations().isEmpty()) {
             load.stop();
@@ -121,6 +137,22 @@ public final class DatabaseRun {
             }
         }
         return rounds.report(done, load.grants(), load.writes(), load.violations(), options);
+    }
+
+    /** Upgrades the schema of the release while the clients of both builds work. */
+    private void upgrade(CrashClient ofRelease) throws IOException, InterruptedException {
+        ofRelease.awaitHolding();
+        mortal.awaitHolding();
+        KeptLock kept = new KeptLock(load, load.client(), "kept-0", LockOptions.DEFAULT);
+        database.upgrade();
+        try (LockClient fresh = LockClient.connect(uri(SESSION_SECONDS))) {
+            kept.check(fresh, () -> true);
+        }
+        ofRelease.awaitGrant();
+        // A client finds the short routines when it connects.
+        proxy.cut(Ending.FIN);
+        database.awaitShortRoutine();
+        System.out.println("the schema of the last release was upgraded, and a client of that release keeps running");
     }
 
     private RemoteAdmin admin() {
@@ -163,6 +195,10 @@ public final class DatabaseRun {
                 awaited.check(fresh, () -> harmless);
             }
             load.checkProgress();
+            database.awaitShortRoutine();
+            if (older.isPresent()) {
+                older.get().awaitGrant();
+            }
             List<String> losses = load.takeLosses();
             if (harmless && !losses.isEmpty()) {
                 load.violation("S6: clients lost locks although the outage was short: " + losses);

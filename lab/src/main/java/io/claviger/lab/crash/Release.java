@@ -1,7 +1,11 @@
 package io.claviger.lab.crash;
 
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A build of an earlier release, from which a round upgrades. */
@@ -12,6 +16,19 @@ record Release(String commit, Path launcher) {
                 .filter(text -> !text.isEmpty())
                 .map(Release::parseOne)
                 .toList();
+    }
+
+    /** Returns a class path on which the release's jars come before this build. */
+    String classPath() throws IOException {
+        try (Stream<Path> files = Files.list(launcher.resolveSibling("../lib"))) {
+            String jars = files.filter(file -> file.getFileName().toString().matches("claviger-.*\\.jar"))
+                    .map(jar -> jar + File.pathSeparator)
+                    .collect(Collectors.joining());
+            if (jars.isEmpty()) {
+                throw new IOException("the distribution of " + launcher + " has no jars of Claviger");
+            }
+            return jars + System.getProperty("java.class.path");
+        }
     }
 
     private static Release parseOne(String text) {
