@@ -104,6 +104,13 @@
     <snappy.version>1.1.10.5</snappy.version>
     <snakeyaml.version>3.0.1</snakeyaml.version>
     <spring-boot.version>4.2.0</spring-boot.version>
+    <!-- The oldest supported versions, which the published POMs name: Gradle would raise a user's version to a newer one.
+         The profile "checkout" replaces them by the versions above. lab/platforms/run tests these. -->
+    <micrometer.required>1.10.0</micrometer.required>
+    <micrometer-prometheus.required>1.13.0</micrometer-prometheus.required>
+    <shedlock.required>6.0.1</shedlock.required>
+    <spring-boot.required>3.5.0</spring-boot.required>
+    <spring-boot-jdbc.required>4.0.0</spring-boot-jdbc.required>
     <!-- When this build began, in the form that the distribution's time stamp is set from. -->
     <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ssX</maven.build.timestamp.format>
     <!-- Tests end before the better compiler and collector pay off. Jacoco adds to this in the module that measures coverage. -->
@@ -138,7 +145,7 @@
       <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-bom</artifactId>
-        <version>${micrometer.version}</version>
+        <version>${micrometer.required}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -251,17 +258,12 @@
       <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>
         <artifactId>shedlock-core</artifactId>
-        <version>${shedlock.version}</version>
+        <version>${shedlock.required}</version>
       </dependency>
       <dependency>
         <groupId>net.javacrumbs.shedlock</groupId>
         <artifactId>shedlock-spring</artifactId>
-        <version>${shedlock.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>net.javacrumbs.shedlock</groupId>
-        <artifactId>shedlock-test-support</artifactId>
-        <version>${shedlock-test.version}</version>
+        <version>${shedlock.required}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>
@@ -467,6 +469,22 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Active in every build of these sources, and never in the build of a user: a POM in a repository has no basedir. -->
+      <id>checkout</id>
+      <activation>
+        <file>
+          <exists>${basedir}/pom.xml</exists>
+        </file>
+      </activation>
+      <properties>
+        <micrometer.required>${micrometer.version}</micrometer.required>
+        <micrometer-prometheus.required>${micrometer.version}</micrometer-prometheus.required>
+        <shedlock.required>${shedlock.version}</shedlock.required>
+        <spring-boot.required>${spring-boot.version}</spring-boot.required>
+        <spring-boot-jdbc.required>${spring-boot.version}</spring-boot-jdbc.required>
+      </properties>
+    </profile>
     <profile>
       <!-- In a profile, since Maven downloads a plug-in even if it is skipped. -->
       <id>checks</id>

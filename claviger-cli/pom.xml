@@ -14,6 +14,19 @@
   <name>Claviger command line</name>
   <description>The claviger command, and the programs of tcpnetlock, LDLM and lynk by their own names.</description>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <!-- A program, so it has the newest version. -->
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-bom</artifactId>
+        <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -76,6 +89,11 @@
     <dependency>
       <groupId>io.claviger</groupId>
       <artifactId>claviger-server</artifactId>
+    </dependency>
+    <dependency>
+      <!-- The published POM of claviger-server names an older one. -->
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>

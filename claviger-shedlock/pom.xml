@@ -34,6 +34,7 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-test-support</artifactId>
+      <version>${shedlock-test.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

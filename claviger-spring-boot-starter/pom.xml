@@ -25,7 +25,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>${spring-boot.version}</version>
+        <version>${spring-boot.required}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -38,12 +38,9 @@
       <artifactId>claviger-client</artifactId>
     </dependency>
     <dependency>
+      <!-- It brings spring-aop. A dependency on that would let Maven prefer our version to the application's. -->
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework</groupId>
-      <artifactId>spring-aop</artifactId>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -92,8 +89,10 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- In Spring Boot 3.5, its classes are part of spring-boot. -->
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-jdbc</artifactId>
+      <version>${spring-boot-jdbc.required}</version>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -30,6 +30,8 @@ public final class LockObservations implements LockListener {
     @Override
     public Use requested(AcquireRequest request) {
         Observation observation = Observation.createNotStarted("claviger.lock.use", registry)
+                // Micrometer 1.10.0 sets the parent only when a scope is opened.
+                .parentObservation(registry.getCurrentObservation())
                 .lowCardinalityKeyValue(Tagging.KIND, Tagging.kind(request))
                 .highCardinalityKeyValue("lock.name", request.name())
                 .start();

@@ -56,12 +56,10 @@ class LockObservationsTest {
 
     /** An application usually has both listeners, and turns observations into meters as well. */
     @Test
-    @SuppressWarnings("deprecation") // Spring Boot still uses this handler.
+    @SuppressWarnings("deprecation") // Spring Boot still uses this handler, and old versions have only its constructor.
     void metricsAndObservationsWorkTogether() throws Exception {
         SimpleMeterRegistry meters = new SimpleMeterRegistry();
-        registry.observationConfig()
-                .observationHandler(
-                        DefaultMeterObservationHandler.builder(meters).build());
+        registry.observationConfig().observationHandler(new DefaultMeterObservationHandler(meters));
         LockClient both = client.withListener(new LockMetrics(meters));
         both.runLocked("a", lease -> assertThat(both.lock("a").tryAcquire()).isEmpty());
         assertThat(meters.get("claviger.lock.use")
