@@ -1,14 +1,33 @@
 package io.claviger;
 
+import io.claviger.internal.BundledProvider;
 import io.claviger.internal.Reasons;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.UrlFailure;
 import io.claviger.spi.LockBackendProvider;
+import java.util.Map;
+import java.util.Optional;
 import java.util.ServiceLoader;
-import java.util.TreeMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
-/** Finds the backend for a URI by its scheme. */
+/**
+ * Finds the backend for a URI by its scheme.
+ *
+ * <p>Claviger's own providers are found by name, because most tools that build one jar keep only one of the files that
+ * {@link ServiceLoader} reads. That file is left to the providers of others.
+ */
 final class Backends {
+    /** The classes by scheme. Each name is one literal, so that a tool that relocates packages rewrites it. */
+    private static final Map<String, String> BUNDLED = Map.of(
+            "local", "io.claviger.local.LocalBackendProvider",
+            "claviger", "io.claviger.client.RemoteBackendProvider",
+            "claviger+unix", "io.claviger.client.RemoteBackendProvider$OfSocket",
+            "postgresql", "io.claviger.postgresql.PostgresBackendProvider",
+            "postgres", "io.claviger.postgresql.PostgresBackendProvider$OfPostgres",
+            "jdbc", "io.claviger.postgresql.PostgresBackendProvider$OfJdbc",
+            "dynamodb", "io.claviger.dynamodb.DynamoBackendProvider");
+
     private Backends() {}
 
     static LockClient connect(String given) {
@@ -16,20 +35,51 @@ final class Backends {
         boolean beginsWithScheme = !given.isEmpty() && Character.isLetter(given.charAt(0));
         String uri = beginsWithScheme ? given : StrayCharacters.remove(given);
         int colon = uri.indexOf(':');
-        TreeMap<String, LockBackendProvider> providers = new TreeMap<>();
-        ServiceLoader.load(LockBackendProvider.class, Backends.class.getClassLoader())
-                .forEach(provider -> providers.put(provider.scheme(), provider));
-        LockBackendProvider provider = colon < 0 ? null : providers.get(uri.substring(0, colon));
-        if (provider == null) {
-            throw Reasons.attach(
-                    new IllegalArgumentException("no backend for " + StrayCharacters.quoted(withoutPassword(uri))
-                            + ". Expected claviger://HOST (needs the artifact claviger-client),"
-                            + " postgresql://USER@HOST/DATABASE (needs claviger-postgresql),"
-                            + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
-                            + String.join(", ", providers.keySet())),
-                    UrlFailure.UNKNOWN_SCHEME);
-        }
+        String scheme = uri.substring(0, Math.max(colon, 0));
+        LockBackendProvider provider =
+                bundled(scheme).or(() -> registered(scheme)).orElseThrow(() -> unknownScheme(uri));
         return new BackendClient(provider.open(uri.substring(colon + 1)));
+    }
+
+    private static Optional<LockBackendProvider> bundled(String scheme) {
+        String name = BUNDLED.get(scheme);
+        if (name == null) {
+            return Optional.empty();
+        }
+        try {
+            Class<? extends BundledProvider> type = Class.forName(name).asSubclass(BundledProvider.class);
+            return Optional.of((LockBackendProvider) type.getConstructor().newInstance());
+        } catch (ClassNotFoundException artifactIsMissing) {
+            return Optional.empty();
+        } catch (ReflectiveOperationException broken) {
+            throw new IllegalStateException("cannot create " + name, broken);
+        }
+    }
+
+    private static Optional<LockBackendProvider> registered(String scheme) {
+        for (LockBackendProvider provider : registered()) {
+            if (provider.scheme().equals(scheme)) {
+                return Optional.of(provider);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static ServiceLoader<LockBackendProvider> registered() {
+        return ServiceLoader.load(LockBackendProvider.class, Backends.class.getClassLoader());
+    }
+
+    private static IllegalArgumentException unknownScheme(String uri) {
+        SortedSet<String> schemes = new TreeSet<>(BUNDLED.keySet());
+        schemes.removeIf(scheme -> bundled(scheme).isEmpty());
+        registered().forEach(provider -> schemes.add(provider.scheme()));
+        return Reasons.attach(
+                new IllegalArgumentException("no backend for " + StrayCharacters.quoted(withoutPassword(uri))
+                        + ". Expected claviger://HOST (needs the artifact claviger-client),"
+                        + " postgresql://USER@HOST/DATABASE (needs claviger-postgresql),"
+                        + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
+                        + String.join(", ", schemes)),
+                UrlFailure.UNKNOWN_SCHEME);
     }
 
     /** Returns only the first word of a text that may contain a password. */

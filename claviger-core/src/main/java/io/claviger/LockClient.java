@@ -43,6 +43,7 @@ public interface LockClient extends AutoCloseable {
      * @param uri the address of the locks, such as {@code local:} or {@code claviger://HOST}
      * @throws IllegalArgumentException if no backend on the class path supports the scheme, or if the rest of the URI
      *     is malformed
+     * @throws IllegalStateException if the backend needs a module that is missing. The message has the line to add
      */
     static LockClient connect(String uri) {
         return Backends.connect(uri);

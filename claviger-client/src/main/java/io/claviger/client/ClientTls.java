@@ -1,6 +1,7 @@
 package io.claviger.client;
 
 import io.claviger.ServerAddress;
+import io.claviger.internal.RequiredModule;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.KeyStores;
 import io.claviger.tls.Pem;
@@ -36,9 +37,10 @@ final class ClientTls {
             context.init(identity(certificate, key), trusted(ca), null);
             return context;
         } catch (BadSecurityFileException bad) {
-            throw new IllegalArgumentException(bad.getMessage(), bad);
+            throw new IllegalArgumentException(bad.getMessage() + RequiredModule.adviceForTls(), bad);
         } catch (GeneralSecurityException | IOException unusable) {
-            throw new IllegalArgumentException("TLS cannot be used: " + unusable.getMessage(), unusable);
+            throw new IllegalArgumentException(
+                    "TLS cannot be used: " + unusable.getMessage() + RequiredModule.adviceForTls(), unusable);
         }
     }
 

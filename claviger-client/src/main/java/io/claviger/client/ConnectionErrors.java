@@ -3,6 +3,7 @@ package io.claviger.client;
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.RequiredModule;
 import io.claviger.internal.TlsFailure;
 import io.claviger.wire.Response;
 import java.io.IOException;
@@ -80,7 +81,7 @@ final class ConnectionErrors {
         ConnectFailure reason = failure == TlsFailure.UNTRUSTED_CERTIFICATE
                 ? ConnectFailure.UNTRUSTED_CERTIFICATE
                 : ConnectFailure.OTHER;
-        return Ending.ofStranger(server + ": " + problem, reason);
+        return Ending.ofStranger(server + ": " + problem + RequiredModule.adviceForTls(), reason);
     }
 
     private static String certificateProblem(Throwable failed) {

@@ -1,12 +1,13 @@
 package io.claviger.client;
 
+import io.claviger.internal.BundledProvider;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 
 /** Connects to the servers of a URI such as {@code claviger://HOST:PORT,…}; see {@link RemoteConfig#parse}. */
-public final class RemoteBackendProvider implements LockBackendProvider {
+public final class RemoteBackendProvider implements LockBackendProvider, BundledProvider {
 
-    /** Called by {@link java.util.ServiceLoader}. */
+    /** Called by {@link io.claviger.LockClient#connect}. */
     public RemoteBackendProvider() {}
 
     @Override
@@ -20,9 +21,9 @@ public final class RemoteBackendProvider implements LockBackendProvider {
     }
 
     /** Connects to the Unix domain socket of a server on this machine, such as {@code claviger+unix:/PATH}. */
-    public static final class OfSocket implements LockBackendProvider {
+    public static final class OfSocket implements LockBackendProvider, BundledProvider {
 
-        /** Called by {@link java.util.ServiceLoader}. */
+        /** Called by {@link io.claviger.LockClient#connect}. */
         public OfSocket() {}
 
         @Override

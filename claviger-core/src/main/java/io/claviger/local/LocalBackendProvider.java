@@ -1,6 +1,7 @@
 package io.claviger.local;
 
 import io.claviger.engine.LockMachine;
+import io.claviger.internal.BundledProvider;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
@@ -13,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * Opens {@code local:} and {@code local:NAME}. Clients with the same name share one space. The space is dropped when
  * its last client closes, unless a lock is still taken in it.
  */
-public final class LocalBackendProvider implements LockBackendProvider {
+public final class LocalBackendProvider implements LockBackendProvider, BundledProvider {
     private static final Map<String, Shared> SPACES = new HashMap<>();
 
     /**
@@ -22,7 +23,7 @@ public final class LocalBackendProvider implements LockBackendProvider {
      */
     private static long highestNumber;
 
-    /** Creates the provider, for {@link java.util.ServiceLoader}. */
+    /** Called by {@link io.claviger.LockClient#connect}. */
     public LocalBackendProvider() {}
 
     @Override

@@ -1,6 +1,9 @@
 package io.claviger.spi;
 
-/** Creates the backends for one URI scheme. {@link java.util.ServiceLoader} finds the providers. */
+/**
+ * Creates the backends for one URI scheme. {@link java.util.ServiceLoader} finds the providers. If one of Claviger's own
+ * artifacts has the scheme, its backend comes first.
+ */
 public interface LockBackendProvider {
 
     /** Returns the scheme: the part of a URI before the first colon, in lower case. */

@@ -85,7 +85,7 @@ public final class Dynalock implements AutoCloseable {
     private static Dynalock open(DynamoConfig.Builder builder, String partition) {
         DynamoConfig config =
                 builder.layout(DynamoLayout.DYNALOCK).partition(partition).build();
-        return over(Connection.open(config), partition);
+        return over(config.connectBackend(), partition);
     }
 
     static Dynalock over(DynamoBackend backend, String partition) {

@@ -1,12 +1,13 @@
 package io.claviger.dynamodb;
 
+import io.claviger.internal.BundledProvider;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 
 /** Opens an address {@code dynamodb:TABLE?…}; see {@link DynamoConfig#parse}. */
-public final class DynamoBackendProvider implements LockBackendProvider {
+public final class DynamoBackendProvider implements LockBackendProvider, BundledProvider {
 
-    /** Creates a provider; {@link java.util.ServiceLoader} calls this. */
+    /** Called by {@link io.claviger.LockClient#connect}. */
     public DynamoBackendProvider() {}
 
     @Override
@@ -16,6 +17,6 @@ public final class DynamoBackendProvider implements LockBackendProvider {
 
     @Override
     public LockBackend open(String rest) {
-        return Connection.open(DynamoConfig.parse(DynamoUri.SCHEME + ":" + rest));
+        return DynamoConfig.parse(DynamoUri.SCHEME + ":" + rest).connectBackend();
     }
 }

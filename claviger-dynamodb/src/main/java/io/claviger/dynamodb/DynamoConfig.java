@@ -4,6 +4,7 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Seconds;
+import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.internal.ClientLabel;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.WatchRequest;
@@ -127,9 +128,15 @@ public final class DynamoConfig {
      * @throws io.claviger.RejectedException if the table, the region, the credentials or a permission is missing, if a
      *     setting of AWS is refused, or if the table has another key than the layout needs
      * @throws io.claviger.UnavailableException if the table could not be reached
+     * @throws IllegalStateException if a module is missing. The message has the line to add
      */
     public LockClient connect() {
-        return LockClient.over(Connection.open(this));
+        return LockClient.over(connectBackend());
+    }
+
+    DynamoBackend connectBackend() {
+        DynamoModules.check(client().isEmpty(), layout() != DynamoLayout.NATIVE);
+        return Connection.open(this);
     }
 
     /** Returns a builder with all settings of this configuration. */

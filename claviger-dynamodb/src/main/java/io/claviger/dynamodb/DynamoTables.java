@@ -366,6 +366,7 @@ public final class DynamoTables implements AutoCloseable {
          * @throws RejectedException if the region or the credentials are missing, or if a setting of AWS is refused
          */
         public DynamoTables open() {
+            DynamoModules.check(client.isEmpty(), false);
             if (client.isPresent()) {
                 return new DynamoTables(client.get(), () -> {}, DEFAULT_PATIENCE, DynamoTables::pause);
             }

@@ -1,6 +1,7 @@
 package io.claviger.fence;
 
 import io.claviger.NotHoldingException;
+import io.claviger.internal.RequiredModule;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -60,8 +61,10 @@ public final class FenceFilter implements Filter {
 
     /** Returns the exception of a guard, which frameworks wrap in their own. */
     private static Optional<Throwable> refusal(Throwable failed) {
+        // Without that module, the class of the exception cannot be loaded.
+        boolean hasSql = RequiredModule.SQL.isPresentFor(FenceFilter.class);
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            if (cause instanceof StaleTokenException || cause instanceof NotHoldingException) {
+            if ((hasSql && cause instanceof StaleTokenException) || cause instanceof NotHoldingException) {
                 return Optional.of(cause);
             }
         }

@@ -1,6 +1,7 @@
 package io.claviger.ldlm;
 
 import io.claviger.ServerAddress;
+import io.claviger.internal.RequiredModule;
 import io.claviger.internal.TlsFailure;
 import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -41,7 +42,7 @@ record CallFailure(boolean refused, String message) {
         }
         Throwable tls = find(cause, SSLException.class);
         if (tls != null) {
-            return new CallFailure(true, server + ": TLS failed: " + ofTls(tls));
+            return new CallFailure(true, server + ": TLS failed: " + ofTls(tls) + RequiredModule.adviceForTls());
         }
         Throwable http = find(cause, Http2Exception.class);
         String detail = http == null ? text : line(http.getMessage());

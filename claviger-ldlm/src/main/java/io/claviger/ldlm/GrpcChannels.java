@@ -1,5 +1,9 @@
 package io.claviger.ldlm;
 
+import io.grpc.LoadBalancerRegistry;
+import io.grpc.NameResolverRegistry;
+import io.grpc.internal.DnsNameResolverProvider;
+import io.grpc.internal.PickFirstLoadBalancerProvider;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NegotiationType;
 import io.grpc.netty.NettyChannelBuilder;
@@ -48,6 +52,7 @@ final class GrpcChannels {
      * @throws IllegalArgumentException if a TLS file cannot be used
      */
     static NettyChannelBuilder builder(LdlmSettings settings) {
+        registerMissingProviders();
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(
                         settings.server().host(), settings.server().port())
                 .eventLoopGroup(Loops.GROUP.next())
@@ -65,6 +70,16 @@ final class GrpcChannels {
             builder.negotiationType(NegotiationType.PLAINTEXT);
         }
         return builder;
+    }
+
+    /** Several jars of gRPC have service files of the same name. Most tools that build one jar keep only the first. */
+    private static void registerMissingProviders() {
+        if (NameResolverRegistry.getDefaultRegistry().getProviderForScheme("dns") == null) {
+            NameResolverRegistry.getDefaultRegistry().register(new DnsNameResolverProvider());
+        }
+        if (LoadBalancerRegistry.getDefaultRegistry().getProvider("pick_first") == null) {
+            LoadBalancerRegistry.getDefaultRegistry().register(new PickFirstLoadBalancerProvider());
+        }
     }
 
     private static SslContext sslContext(LdlmTls tls) {

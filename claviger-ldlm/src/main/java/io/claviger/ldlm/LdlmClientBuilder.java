@@ -2,6 +2,7 @@ package io.claviger.ldlm;
 
 import io.claviger.LossReason;
 import io.claviger.ServerAddress;
+import io.claviger.internal.RequiredModule;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.Callbacks;
 import java.time.Duration;
@@ -159,8 +160,16 @@ public final class LdlmClientBuilder {
      * Returns the client. It connects with its first call, so this method succeeds even if the server is down.
      *
      * @throws IllegalArgumentException if a TLS file cannot be used
+     * @throws IllegalStateException if a module is missing. The message has the line to add
      */
     public LdlmClient connect() {
+        RequiredModule.check(
+                "claviger-ldlm",
+                LdlmClient.class,
+                RequiredModule.LOGGING,
+                RequiredModule.GUAVA,
+                RequiredModule.NETTY_HTTP2,
+                RequiredModule.NETTY_EPOLL);
         LdlmSettings settings = settings();
         LdlmClient.warnOfOpenPassword(settings);
         return new LdlmClient(settings, new LdlmLocks(settings, new GrpcWire(settings), SystemTime.INSTANCE));

@@ -2,6 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.client.Connector.Ending;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.internal.RequiredModule;
 import io.claviger.tls.BadSecurityFileException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -14,9 +15,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
@@ -99,6 +102,10 @@ final class Failures {
         if (failed instanceof Known known) {
             boolean passes = known.reason == ConnectFailure.STANDBY || known.reason == ConnectFailure.PAUSED;
             return new Ending(!passes, line(known), known.reason, passes);
+        }
+        Optional<String> missingModule = RequiredModule.explain("the JDBC driver", Failures.class, failed);
+        if (missingModule.isPresent()) {
+            return new Ending(true, missingModule.get());
         }
         if (failed instanceof Several several) {
             return ofSeveral(several, settings);
@@ -185,7 +192,9 @@ final class Failures {
     }
 
     private static Ending ofConnection(Throwable failed) {
+        boolean ofTls = false;
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
+            ofTls |= cause instanceof SSLException;
             if (cause instanceof UnknownHostException) {
                 return new Ending(false, "unknown host", ConnectFailure.UNKNOWN_HOST);
             } else if (cause instanceof ConnectException) {
@@ -194,7 +203,7 @@ final class Failures {
                         "connection refused. Check the host and the port, and that PostgreSQL is running",
                         ConnectFailure.CONNECTION_REFUSED);
             } else if (cause instanceof BadSecurityFileException) {
-                return new Ending(true, line(cause));
+                return new Ending(true, line(cause) + RequiredModule.adviceForTls());
             } else if (cause instanceof CertificateException
                     && cause.getCause() instanceof CertPathValidatorException invalid
                     && (invalid.getReason() == BasicReason.REVOKED
@@ -206,14 +215,15 @@ final class Failures {
             } else if (cause instanceof CertificateException) {
                 return new Ending(
                         true,
-                        "the server's certificate is not trusted. Pass its CA with sslrootcert=FILE",
+                        "the server's certificate is not trusted. Pass its CA with sslrootcert=FILE"
+                                + RequiredModule.adviceForTls(),
                         ConnectFailure.UNTRUSTED_CERTIFICATE);
             }
         }
         String advice = state(failed).startsWith("08")
                 ? ". Check that PostgreSQL runs at this host and port, and that sslmode and sslrootcert fit it"
                 : "";
-        return new Ending(false, line(failed) + advice);
+        return new Ending(false, line(failed) + advice + (ofTls ? RequiredModule.adviceForTls() : ""));
     }
 
     /** Returns the first SQLSTATE of a failure or its causes; empty if there is none. */

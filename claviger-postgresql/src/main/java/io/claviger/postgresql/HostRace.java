@@ -82,7 +82,7 @@ final class HostRace<T> {
             if (!wins(opened)) {
                 opened.close();
             }
-        } catch (SQLException | RuntimeException failed) {
+        } catch (SQLException | RuntimeException | LinkageError failed) {
             synchronized (this) {
                 failures.put(place, failed instanceof SQLException known ? known : new SQLException(failed));
                 notifyAll();

@@ -1,12 +1,13 @@
 package io.claviger.postgresql;
 
+import io.claviger.internal.BundledProvider;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 
 /** Connects to the database of a URL such as {@code postgresql://USER@HOST/DATABASE}; see {@link PostgresConfig#of(String)}. */
-public class PostgresBackendProvider implements LockBackendProvider {
+public class PostgresBackendProvider implements LockBackendProvider, BundledProvider {
 
-    /** Called by {@link java.util.ServiceLoader}. */
+    /** Called by {@link io.claviger.LockClient#connect}. */
     public PostgresBackendProvider() {}
 
     @Override

@@ -5,6 +5,7 @@ import io.claviger.ServerAddress;
 import io.claviger.client.ConnectorClients;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.RequiredModule;
 import io.claviger.local.SystemTime;
 import io.claviger.spi.AddressOptions;
 import io.claviger.spi.LockBackend;
@@ -30,6 +31,8 @@ import javax.sql.DataSource;
  * cannot delay its heartbeats. It uses them in its own threads, and never joins a transaction of the application.
  */
 public final class PostgresConfig {
+    private static final String ARTIFACT = "claviger-postgresql";
+
     private final ConnectionSource source;
     private final RemoteConfig client;
     private final String schema;
@@ -42,8 +45,19 @@ public final class PostgresConfig {
         this.listen = builder.listen;
     }
 
-    /** Returns the defaults for a data source. Its connections must lead to the primary server. Does not connect. */
+    /**
+     * Returns the defaults for a data source. Its connections must lead to the primary server. Does not connect.
+     *
+     * @throws IllegalArgumentException for the wrapper of Micronaut Data, which has connections only inside its transactions
+     * @throws IllegalStateException if the JDBC driver is missing
+     */
     public static PostgresConfig of(DataSource dataSource) {
+        RequiredModule.check(ARTIFACT, PostgresConfig.class, RequiredModule.POSTGRESQL_DRIVER);
+        if (dataSource.getClass().getName().startsWith("io.micronaut.data.connection.")) {
+            throw new IllegalArgumentException("this data source of Micronaut Data has only the connections of the"
+                    + " application's transactions, but the locks need their own. Pass"
+                    + " DelegatingDataSource.unwrapDataSource(dataSource)");
+        }
         return new Builder(
                         new ConnectionSource.Borrowed(dataSource),
                         RemoteConfig.builder().failFast(true))
@@ -60,6 +74,7 @@ public final class PostgresConfig {
      *
      * @throws IllegalArgumentException if the URL is malformed, or a service of libpq would choose the database. The message never
      *     contains the password
+     * @throws IllegalStateException if the JDBC driver or a module of the JDK is missing. The message has the line to add
      */
     public static PostgresConfig of(String url) {
         return of(url, System.getenv());
@@ -67,6 +82,12 @@ public final class PostgresConfig {
 
     /** Like {@link #of(String)}, with other environment variables than those of this process. */
     public static PostgresConfig of(String url, Map<String, String> environment) {
+        RequiredModule.check(
+                ARTIFACT,
+                PostgresConfig.class,
+                RequiredModule.SQL,
+                RequiredModule.MANAGEMENT,
+                RequiredModule.POSTGRESQL_DRIVER);
         PostgresUrl parsed = PostgresUrl.parse(url, environment);
         Builder builder = new Builder(
                 new UrlSource(parsed, Optional.empty()),

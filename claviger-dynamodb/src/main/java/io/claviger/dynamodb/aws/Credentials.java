@@ -3,6 +3,7 @@ package io.claviger.dynamodb.aws;
 import io.claviger.RejectedException;
 import io.claviger.dynamodb.sdk.NoCredentials;
 import io.claviger.dynamodb.sdk.SignInException;
+import io.claviger.internal.RequiredModule;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -222,6 +223,7 @@ public final class Credentials implements AutoCloseable {
 
     private StsRoles roles(Setting reason, Optional<Setting> regionOfRole) {
         needModule("sts", "StsClient", reason, "");
+        RequiredModule.check("a role of AWS", Credentials.class, RequiredModule.XML);
         Region ofSts = regionOfRole
                 .or(() -> environment.setting("aws.region", "AWS_REGION"))
                 .or(() -> environment.profile().get("region"))
