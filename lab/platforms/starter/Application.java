@@ -3,6 +3,8 @@ import io.claviger.LockClient;
 import io.claviger.spring.ClavigerLeaderInitiator;
 import io.claviger.spring.Locked;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
@@ -30,6 +32,13 @@ import reactor.core.publisher.Mono;
 @EnableSchedulerLock(defaultLockAtMostFor = "1h")
 @Import(Application.Jobs.class)
 public class Application {
+    /** Neighbours needs Spring Security for methods. Spring Boot 3 would also apply it to the web server. */
+    private static final String WEB_SECURITY = String.join(
+            ",",
+            "org.springframework.boot.autoconfigure.security.servlet.SecurityAutoConfiguration",
+            "org.springframework.boot.autoconfigure.security.servlet.SecurityFilterAutoConfiguration",
+            "org.springframework.boot.actuate.autoconfigure.security.servlet.ManagementWebSecurityAutoConfiguration");
+
     private static final CompletableFuture<Void> LEADS = new CompletableFuture<>();
     private static final CompletableFuture<Void> SHUTS_DOWN = new CompletableFuture<>();
 
@@ -102,6 +111,9 @@ public class Application {
                     "--claviger.password=",
                     "--claviger.fence=",
                     "--region=eu",
+                    "--server.address=127.0.0.1",
+                    "--server.port=0",
+                    "--spring.autoconfigure.exclude=" + WEB_SECURITY,
                     "--management.endpoints.web.exposure.include=claviger",
                     "--spring.main.banner-mode=off",
                     "--logging.level.root=warn")) {
@@ -114,7 +126,7 @@ public class Application {
         System.out.println("the starter works with Spring Boot " + SpringBootVersion.getVersion());
     }
 
-    private static void use(ConfigurableApplicationContext context, LockClient other) {
+    private static void use(ConfigurableApplicationContext context, LockClient other) throws IOException {
         Jobs jobs = context.getBean(Jobs.class);
         context.getBean(TransactionTemplate.class).executeWithoutResult(transaction -> {
             check(jobs.charge(7, 8).equals("eu/[7, 8]"), "a name follows its arguments");
@@ -129,7 +141,13 @@ public class Application {
         check(jobs.mono(() -> isHeld(other, "mono")).block(), "a Mono is locked");
         check(jobs.scheduled(() -> isHeld(other, "shedlock")), "a job of ShedLock is locked");
         LEADS.join();
-        check(context.containsBean("clavigerEndpoint"), "there is an endpoint");
+        String port = context.getEnvironment().getProperty("local.server.port");
+        check(port != null, "there is a web server");
+        try (InputStream page = URI.create("http://127.0.0.1:" + port + "/actuator/claviger")
+                .toURL()
+                .openStream()) {
+            check(page.read() == '{', "the endpoint answers");
+        }
         boolean boot4 = !SpringBootVersion.getVersion().startsWith("3.");
         check(context.containsBean("clavigerLockRegistry") == boot4, "only Spring Boot 4 has the lock registry");
         check(context.containsBean("clavigerHealthIndicator") == boot4, "only Spring Boot 4 has the health indicator");

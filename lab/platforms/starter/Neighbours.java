@@ -147,6 +147,7 @@ public class Neighbours {
                 "--job.key=" + SpringBootVersion.getVersion(),
                 "--spring.lifecycle.timeout-per-shutdown-phase=1h",
                 "--spring.main.banner-mode=off",
+                "--spring.main.web-application-type=none",
                 "--logging.level.root=warn")) {
             Billing billing = context.getBean(Billing.class);
             checkOrder(billing.billNaming(1).join());

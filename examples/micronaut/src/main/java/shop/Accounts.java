@@ -1,0 +1,1 @@
+../../../../../quarkus/src/main/java/shop/Accounts.java

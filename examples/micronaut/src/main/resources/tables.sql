@@ -1,0 +1,1 @@
+../../../../quarkus/src/main/resources/tables.sql

@@ -1,0 +1,242 @@
+"""A directory outside the checkout, with the projects of the checks, Claviger's libraries in a repository, and servers."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+import time
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import ExitStack
+from functools import cached_property
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+CLAVIGER = ROOT / "claviger"
+JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+# Only ends what hangs.
+TIMEOUT_SECONDS = 600
+
+# Keeps the downloads between runs. It shares all but Claviger's libraries with the usual repository.
+REPOSITORY = ROOT / "lab/target/platforms/repository"
+
+ENVIRONMENT = {
+    **{name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "CLAVIGER_", "PG"))},
+    "AWS_ACCESS_KEY_ID": "test",
+    "AWS_SECRET_ACCESS_KEY": "test",
+    "AWS_EC2_METADATA_DISABLED": "true",
+    "QUARKUS_ANALYTICS_DISABLED": "true",
+    "MICRONAUT_ENV_DEDUCTION": "false",
+    "MAVEN_OPTS": " ".join((ROOT / ".mvn/jvm.config").read_text().split()),
+}
+
+
+class Failed(Exception):
+    """A check has failed."""
+
+
+class Skipped(Exception):
+    """A program that a check needs is missing."""
+
+
+def check(holds: object, promise: str, seen: object = "") -> None:
+    if not holds:
+        raise Failed(f"not true: {promise}\n{seen}")
+
+
+def await_that(holds: Callable[[], object], promise: str, seen: Callable[[], object] = str) -> None:
+    end = time.monotonic() + TIMEOUT_SECONDS / 5
+    while not holds():
+        if time.monotonic() > end:
+            check(False, promise, seen())
+        time.sleep(0.2)
+
+
+def pom_value(element: str) -> str:
+    """Returns the text of the first element with a name in the root POM."""
+    return str(re.findall(f"<{re.escape(element)}>(.*?)<", (ROOT / "pom.xml").read_text())[0])
+
+
+def current_jar(module: Path) -> Path | None:
+    """Returns the jar that a build has made of a module, unless a source is newer."""
+    changed = max(file.stat().st_mtime for file in module.glob("src/main/**/*") if file.is_file())
+    jars = [module / folder / f"{module.name}-{pom_value('version')}.jar" for folder in ("target", "target/quick")]
+    return next((jar for jar in jars if jar.exists() and jar.stat().st_mtime >= changed), None)
+
+
+class Workspace:
+    """Its servers start with their first use, and end with the exit stack."""
+
+    def __init__(self, folder: Path, cleanup: ExitStack) -> None:
+        self.folder = folder
+        self.cleanup = cleanup
+        folder.chmod(0o755)  # PostgreSQL may run as another user.
+        ignored = shutil.ignore_patterns("target", "__pycache__")
+        shutil.copytree(ROOT / "lab/platforms", folder, dirs_exist_ok=True, ignore=ignored)
+        shutil.copytree(ROOT / "docs/reference", folder / "docs/reference")
+        for example in ("quarkus", "micronaut"):
+            shutil.copytree(ROOT / "examples" / example, folder / example, ignore=ignored)
+        self._stage()
+
+    def _stage(self) -> None:
+        """Puts the POMs and the jars into the repository, as a release has them. Builds only jars that are outdated."""
+        usual = Path.home() / ".m2/repository"
+        (REPOSITORY / "io").mkdir(parents=True, exist_ok=True)
+        for shared in [*usual.glob("*"), *usual.glob("io/*")]:
+            link = REPOSITORY / shared.relative_to(usual)
+            if shared != usual / "io/claviger" and not os.path.lexists(link):
+                link.symlink_to(shared)
+        poms = {pom.parent.name: pom for pom in ROOT.glob("claviger-*/pom.xml") if pom.parent.name != "claviger-cli"}
+        libraries = [name for name in poms if name != "claviger-bom"]
+        outdated = [name for name in libraries if not current_jar(ROOT / name)]
+        if outdated:
+            print(f"building {', '.join(outdated)}", flush=True)
+            build = ["mvn", "-B", "-q", "-Dquick", "-Dmaven.jar.forceCreation", "package", "-am", "-pl", ",".join(outdated)]
+            self.run(build, cwd=ROOT)
+        version = pom_value("version")
+        shutil.rmtree(REPOSITORY / "io/claviger", ignore_errors=True)
+        for name, pom in {**poms, "claviger-parent": ROOT / "pom.xml"}.items():
+            staged = REPOSITORY / "io/claviger" / name / version
+            staged.mkdir(parents=True)
+            shutil.copy(pom, staged / f"{name}-{version}.pom")
+            if name in libraries:
+                jar = current_jar(ROOT / name)
+                check(jar, f"the build has made the jar of {name}")
+                shutil.copy(str(jar), staged)
+
+    def run(self, command: Sequence[object], cwd: Path | None = None, status: int = 0, text: str = "", **variables: str) -> str:
+        """Runs a command with a text as its input, checks its status, and returns its output with its errors."""
+        words = [str(word) for word in command]
+        done = subprocess.run(
+            words,
+            cwd=cwd or self.folder,
+            env={**ENVIRONMENT, **variables},
+            input=text,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=TIMEOUT_SECONDS,
+        )
+        if done.returncode == 3 and Path(words[0]).parent == ROOT / "lab":
+            raise Skipped(done.stdout.strip())
+        check(done.returncode == status, f"this ends with {status}: {' '.join(words)[:300]}", done.stdout[-8000:])
+        return done.stdout.strip()
+
+    def start(self, log: Path, command: Sequence[object], **variables: str) -> subprocess.Popen[bytes]:
+        """Starts a process that ends with the workspace at the latest."""
+        with log.open("w") as output:
+            process = subprocess.Popen(
+                [str(word) for word in command],
+                cwd=self.folder,
+                env={**ENVIRONMENT, **variables},
+                stdin=subprocess.PIPE,
+                stdout=output,
+                stderr=subprocess.STDOUT,
+            )
+        self.cleanup.callback(process.wait)
+        self.cleanup.callback(process.kill)
+        return process
+
+    def maven(self, project: str, *arguments: str, **variables: str) -> str:
+        properties = {
+            "maven.repo.local": REPOSITORY,
+            "claviger.version": pom_value("version"),
+            "boot.newest": pom_value("spring-boot.version"),
+            "shedlock.newest": pom_value("shedlock.version"),
+            "errorprone.version": pom_value("errorprone.version"),
+        }
+        options = [f"-D{name}={value}" for name, value in properties.items()]
+        output = self.run(["mvn", "-B", "-ntp", *options, *arguments], self.folder / project, 0, "", **variables)
+        check(not re.search(r"POM for io\.claviger\S* is invalid", output), "Maven can read the published POMs", output)
+        return output
+
+    def gradle(self, tasks: Iterable[str]) -> None:
+        program = shutil.which("gradle") or shutil.which(str(ROOT / "target/tools/bin/gradle"))
+        if not program:
+            raise Skipped("there is no gradle")
+        of_pom = {
+            "claviger": "version",
+            "bootRequired": "spring-boot.required",
+            "bootNewest": "spring-boot.version",
+            "micrometerRequired": "micrometer.required",
+            "micrometerNewest": "micrometer.version",
+            "prometheusRequired": "micrometer-prometheus.required",
+            "shedlockRequired": "shedlock.required",
+            "shedlockNewest": "shedlock.version",
+            "shedlockTests": "shedlock-test.version",
+            "junit": "junit.version",
+            "assertj": "assertj.version",
+        }
+        properties = [f"-P{name}={pom_value(element)}" for name, element in of_pom.items()]
+        options = ["--no-daemon", "--configure-on-demand", "-q", f"-Dorg.gradle.jvmargs={' '.join(JAVA[1:])} -Xmx1g"]
+        self.run([program, *options, f"-Pstaged={REPOSITORY}", *properties, *tasks])
+
+    def built(self, application: str, file: str) -> str:
+        """Returns a file that build.gradle has written for an application."""
+        return (self.folder / "build" / application / file).read_text()
+
+    def serve(self, name: str, *options: object) -> dict[str, str]:
+        """Starts a server, and returns the address of each port."""
+        log = self.folder / f"{name}.log"
+        ports = ["--text-port", "0", "--grpc-port", "0", "--http-port", "off", "--ipc-socket", "off"]
+        server = self.start(log, [CLAVIGER, "serve", "--volatile", *ports, *options], XDG_CONFIG_HOME=str(self.folder))
+        while "ready" not in log.read_text().splitlines():  # It may have to be built first.
+            check(server.poll() is None, "the server starts", log.read_text())
+            time.sleep(0.1)
+        return dict(re.findall(r"^(text|grpc) (\S+)$", log.read_text(), re.MULTILINE))
+
+    def start_database(self, name: str) -> Database:
+        folder = self.folder / name
+        url = self.run([ROOT / "lab/database", "start", "postgresql", folder])
+        self.cleanup.callback(self.run, [ROOT / "lab/database", "stop", folder])
+        database = Database(self, folder, url)
+        database.sql(self._schema)
+        return database
+
+    @cached_property
+    def _schema(self) -> str:
+        _ = self.server  # Builds the program if necessary, whose messages would be part of the output.
+        return self.run([CLAVIGER, "schema"])
+
+    @cached_property
+    def server(self) -> dict[str, str]:
+        return self.serve("server")
+
+    @cached_property
+    def backends(self) -> dict[str, str]:
+        """Returns an address for each artifact that has a backend."""
+        emulator = [ROOT / "lab/dynamodb"]
+        state = str(self.folder / "dynamodb")
+        endpoint = self.run([*emulator, "start", "--port", "0"], DYNAMODB_STATE=state).splitlines()[-1]
+        self.cleanup.callback(lambda: self.run([*emulator, "stop"], DYNAMODB_STATE=state))
+        self.run([CLAVIGER, "table", "create", "locks", "--region", "eu-west-1", "--endpoint-url", endpoint])
+        return {
+            "claviger-core": "local:",
+            "claviger-client": f"claviger://{self.server['text']}?connect-timeout=60s",
+            "claviger-postgresql": self.start_database("postgresql").url + "&connect-timeout=60s",
+            "claviger-dynamodb": f"dynamodb:locks?region=eu-west-1&endpoint={endpoint}",
+        }
+
+    def probe(self, start: Sequence[object], addresses: Iterable[str]) -> dict[str, str]:
+        """Runs the program in probe/, and returns "ok" or the error for each address."""
+        wanted = list(addresses)
+        output = self.run([*start, *wanted])
+        results = dict(line.split(" ", 1) for line in output.splitlines() if line.split(" ")[0] in wanted)
+        check(list(results) == wanted, "the probe tries each address", output)
+        return results
+
+    def check_locks(self, start: Sequence[object], addresses: Iterable[str], subject: str) -> None:
+        failures = [f"{address}: {result}" for address, result in self.probe(start, addresses).items() if result != "ok"]
+        check(not failures, f"{subject} takes a lock at each address", "\n".join(failures))
+
+
+class Database:
+    def __init__(self, workspace: Workspace, folder: Path, url: str) -> None:
+        self.workspace = workspace
+        self.folder = folder
+        self.url = url
+        self.psql = [folder / "bin/psql", "-XqAt", "-v", "ON_ERROR_STOP=1", url.removeprefix("jdbc:")]
+
+    def sql(self, statements: str) -> str:
+        return self.workspace.run(self.psql, text=statements)
