@@ -20,6 +20,7 @@ nav:
       - Jobs: jobs.md
       - Java: java.md
       - Spring Boot: spring.md
+      - Quarkus and Micronaut: quarkus-micronaut.md
       - Python: python.md
       - Node: node.md
       - HTTP: http.md
@@ -49,6 +50,7 @@ nav:
       - Libraries:
           - Watches: reference/watch-details.md
           - Java: reference/java-details.md
+          - Java builds: reference/java-builds.md
           - Spring and ShedLock: reference/spring-details.md
           - Python: reference/python-details.md
           - Node: reference/node-details.md
@@ -58,7 +60,7 @@ nav:
       - Protocols:
           - HTTP routes: reference/routes.md
           - HTTP details: reference/http-details.md
-          - curl and Go: languages.md
+          - curl and Go: reference/languages.md
           - Native protocol: protocol.md
       - Server:
           - Packages: reference/packages.md

@@ -3,7 +3,7 @@
 # 3, 5 or 7 servers form a cluster. It works while the majority of them runs. 1 is a server without a cluster.
 nodes: 3
 
-# To change the number of nodes, set this to the number that runs now. docs/kubernetes.md has the steps.
+# To change the number of nodes, set this to the number that runs now. docs/reference/chart.md has the steps.
 resizeFrom: 0
 
 # How long a pod that is told to stop goes on while the majority needs it.

@@ -1,4 +1,4 @@
-// Holds a lock through the HTTP API. See docs/languages.md.
+// Holds a lock through the HTTP API. See docs/reference/languages.md.
 package main
 
 import (

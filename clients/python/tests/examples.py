@@ -15,7 +15,7 @@ JOB = '#!/bin/sh\necho "step 0 with token $CLAVIGER_TOKEN"\nread -r status\nexit
 
 
 def blocks(language):
-    page = "docs/python.md" if language == "python" else "docs/languages.md"
+    page = "docs/python.md" if language == "python" else "docs/reference/languages.md"
     return re.findall(f"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
 
 

@@ -1,4 +1,4 @@
-"""Runs examples/http, and the code blocks of docs/languages.md and docs/python.md."""
+"""Runs examples/http, and the code blocks of docs/reference/languages.md and docs/python.md."""
 
 import os
 import re

@@ -44,9 +44,9 @@
 {{- end }}
 {{- if ne $running $nodes }}
 {{- if or (eq $running 1) (eq $nodes 1) }}
-{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running) }}
+{{- fail (printf "nodes is %d, but the release has %d. An upgrade cannot switch between a single server and a cluster. See \"Change the number of nodes\" in docs/reference/chart.md" $nodes $running) }}
 {{- else if ne (int .Values.resizeFrom) $running }}
-{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/kubernetes.md" $nodes $running $running) }}
+{{- fail (printf "nodes is %d, but the release has %d. Set nodes=%d, or follow \"Change the number of nodes\" in docs/reference/chart.md" $nodes $running $running) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -22,6 +22,7 @@ class DocumentationTest {
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)#:]+)(#[^)]*)?\\)");
     private static final Pattern PAGE = Pattern.compile("(?:docs/|[Ss]ee (?!docs/))([\\w/-]+\\.md)");
     private static final Pattern JAVA_BLOCK = Pattern.compile("```java\\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern PROPERTIES_BLOCK = Pattern.compile("```properties\\n(.*?)```", Pattern.DOTALL);
     private static final Pattern JAVADOC_BLOCK = Pattern.compile("<pre>\\{@code\\n(.*?) +\\* }</pre>", Pattern.DOTALL);
 
     @Test
@@ -80,6 +81,18 @@ class DocumentationTest {
             }
         }
         assertThat(examples).isPositive();
+    }
+
+    @Test
+    void theSettingsForQuarkusAndMicronautAreThoseOfTheirExamples() throws IOException {
+        String settings = Files.readString(ROOT.resolve("examples/quarkus/src/main/resources/application.properties"))
+                + Files.readString(ROOT.resolve("examples/micronaut/src/main/resources/application.properties"));
+        List<String> blocks = PROPERTIES_BLOCK
+                .matcher(Files.readString(ROOT.resolve("docs/quarkus-micronaut.md")))
+                .results()
+                .map(block -> block.group(1))
+                .toList();
+        assertThat(blocks).isNotEmpty().allMatch(settings::contains);
     }
 
     @ParameterizedTest
