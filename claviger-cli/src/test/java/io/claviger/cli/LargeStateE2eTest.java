@@ -42,7 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Takes a state at 95 % of the limits through everything that copies it, in processes that all have the same small heap.
- * The properties {@code claviger.heap-mib} and {@code claviger.value-bytes} select other sizes.
+ * The properties {@code claviger.heap-mib} and {@code claviger.value-bytes} select other sizes. With 0 bytes, the state has only
+ * locks.
  */
 @Tag("full")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
@@ -52,9 +53,14 @@ class LargeStateE2eTest {
     private static final MemoryPlan PLAN = new MemoryPlan((long) HEAP_MIB << 20);
     private static final String HEAP = "-Xmx" + HEAP_MIB + "m";
 
-    /** As the launcher starts a server. */
+    /** As the launcher starts a server. A state of locks is too small on the disk for the usual limit of a snapshot. */
     private static final String[] SERVER = {
-        HEAP, "-XX:-UseSerialGC", "-XX:+UseG1GC", "-XX:G1HeapRegionSize=1m", "-XX:+ExitOnOutOfMemoryError"
+        HEAP,
+        "-XX:-UseSerialGC",
+        "-XX:+UseG1GC",
+        "-XX:G1HeapRegionSize=1m",
+        "-XX:+ExitOnOutOfMemoryError",
+        "-Dclaviger.cluster.snapshot-bytes=" + (4 << 20)
     };
 
     private static final int BATCH = 200;
