@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * some random keys, and sorts a small one. It can stop after any element, and the next visit continues the work. The first page takes
  * O(n) time, and all pages together O(n log n).
  *
- * <p>Commands never search the buckets. New elements wait in a small tree for the next visit, and removed ones stay where they are, as
- * garbage. The order is dropped when these two take too much memory (L8), or after many changes without a visit. The changes have paid for
- * the next one by then.
+ * <p>Commands never search the buckets. New elements wait in a small tree for the next visit. Removed ones stay where they are, as
+ * garbage, until a visit finds enough of it in their bucket. The order is dropped when these two take too much memory (L8), or after many
+ * changes without a visit. The changes have paid for the next one by then.
  *
  * <p>Not a part of the state: no result depends on it.
  */
@@ -36,7 +36,15 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
     private static final int SAMPLES_PER_PART = 4;
 
     /** The memory that garbage and new elements may take, for each element of the table. */
-    private static final int SPARE_BYTES = 4;
+    private static final int SPARE_BYTES = 12;
+
+    /** A bucket is purged when its garbage takes this much for each of its elements. */
+    private static final int PURGE_BYTES = SPARE_BYTES / 4;
+
+    /** The budget for purging in one step, and what it costs to check an element. That is enough for about 9,000 removed locks. */
+    private static final long PURGE_BUDGET = 8 << 20;
+
+    private static final int CHECK_COST = 16;
 
     private static final int TREE_ENTRY_BYTES = 40;
 
@@ -71,6 +79,7 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
         Index current = index;
         if (current != null) {
             if (current.arrivals.remove(keyOf(element)) == null) {
+                current.departures.add(new Departure<>(keyOf(element), costOf(element)));
                 current.garbageBytes += costOf(element);
             }
             changed(current);
@@ -92,6 +101,8 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
         return index.visit(from, inclusive, budget, visitor);
     }
 
+    private record Departure<K>(K key, long bytes) {}
+
     /** Each element of the table is in one place: in its bucket, among the unplaced ones, or among the arrivals. */
     private final class Index {
         /** By the least key that each may contain. */
@@ -99,6 +110,9 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
 
         /** The elements on their way into the buckets. No bucket is read before they are all there. */
         final Queue<Iterator<E>> unplaced = new ArrayDeque<>();
+
+        /** The garbage that no bucket has counted yet. */
+        final Queue<Departure<K>> departures = new ArrayDeque<>();
 
         TreeMap<K, E> arrivals = new TreeMap<>(LazyOrder.this::compare);
         long garbageBytes;
@@ -109,7 +123,10 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
         }
 
         boolean visit(K from, boolean inclusive, Budget budget, Predicate<E> visitor) {
-            changesSinceVisit = 0;
+            if (changesSinceVisit > 0) {
+                changesSinceVisit = 0;
+                purge();
+            }
             if (!arrivals.isEmpty()) {
                 unplaced.add(arrivals.values().iterator());
                 arrivals = new TreeMap<>(LazyOrder.this::compare);
@@ -123,6 +140,23 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
             return true;
         }
 
+        /** Has a budget of its own, so that steady removals cannot keep a page waiting. */
+        private void purge() {
+            for (Budget budget = new Budget(PURGE_BUDGET); budget.isLeft() && !departures.isEmpty(); ) {
+                Departure<K> departure = departures.remove();
+                Bucket bucket = entryOf(departure.key()).getValue();
+                budget.spend(departure.bytes());
+                bucket.garbageBytes += departure.bytes();
+                if (bucket.garbageBytes > (long) PURGE_BYTES * bucket.elements.size()) {
+                    budget.spend((long) CHECK_COST * bucket.elements.size());
+                    bucket.elements.removeIf(element -> !isPresent(element));
+                    bucket.elements.trimToSize();
+                    garbageBytes -= bucket.garbageBytes;
+                    bucket.garbageBytes = 0;
+                }
+            }
+        }
+
         /** Returns null if the budget is used up first. */
         private @Nullable Bucket sortedBucketOf(K key, Budget budget) {
             while (place(budget)) {
@@ -131,6 +165,8 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
                     entry.getValue().sort(budget);
                     return entry.getValue();
                 }
+                // The garbage is not placed again.
+                garbageBytes -= entry.getValue().garbageBytes;
                 divide(entry.getKey(), entry.getValue().elements);
             }
             return null;
@@ -177,6 +213,7 @@ abstract class LazyOrder<K, E> implements Ordered<K, E> {
     @SuppressWarnings("NonApiType") // Only an ArrayList can be trimmed.
     private final class Bucket {
         final ArrayList<E> elements;
+        long garbageBytes;
         private boolean isSorted;
 
         Bucket(ArrayList<E> elements) {

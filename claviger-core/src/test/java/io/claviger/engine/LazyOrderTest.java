@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.PrimitiveIterator;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -174,16 +175,32 @@ class LazyOrderTest {
     }
 
     @Test
+    void steadyTurnoverCausesNoFurtherSorting() {
+        fill(20_000);
+        PrimitiveIterator.OfLong keys =
+                LongStream.iterate(0, key -> (key + 7_919) % 20_000).iterator();
+        listAll(() -> {
+            for (int i = 0; i < 200; i++) {
+                long key = 2 * keys.nextLong();
+                addOrRemove(key);
+                addOrRemove(key);
+            }
+        });
+        // Each element was replaced twice. A new order after each 1,500 removals would need more than 200 comparisons
+        // for each.
+        assertThat(comparisons / table.size()).isLessThan(130);
+    }
+
+    @Test
     void aSearchEnds_evenIfTheOrderIsDroppedAfterEachStep() {
         itemBytes = Walk.STEP_BYTES / 300;
         fill(2_000);
-        TreeSet<Long> kept = new TreeSet<>(present.tailMap(1L).keySet());
-        Walk<Long, Item> walk = new Walk<>(order, KeyFilter.all(), 0L, false);
+        TreeSet<Long> kept = new TreeSet<>(present.tailMap(7L).keySet());
+        Walk<Long, Item> walk = new Walk<>(order, KeyFilter.all(), 6L, false);
         List<Long> visited = new ArrayList<>();
         int steps = 0;
         while (!walk.advance(item -> visited.add(item.key))) {
-            addOrRemove(0);
-            addOrRemove(0);
+            LongStream.of(0, 2, 4, 6, 0, 2, 4, 6).forEach(this::addOrRemove);
             assertThat(++steps).isLessThan(6 * Walk.STEPS_PER_DOUBLING);
         }
         assertThat(steps).isGreaterThan(Walk.STEPS_PER_DOUBLING);
@@ -197,8 +214,8 @@ class LazyOrderTest {
         assertThat(comparisons).isZero();
         search(0, 1).finish();
         switch (changes) {
-            case "additions" -> LongStream.range(0, 500).forEach(key -> addOrRemove(2 * key + 1));
-            case "removals" -> LongStream.range(0, 130).forEach(key -> addOrRemove(2 * key));
+            case "additions" -> LongStream.range(0, 1_800).forEach(key -> addOrRemove(2 * key + 1));
+            case "removals" -> LongStream.range(0, 350).forEach(key -> addOrRemove(2 * key));
             default -> LongStream.range(0, 4_002).forEach(change -> addOrRemove(1));
         }
         assertThat(comparisonsOf(() -> LongStream.range(9_000, 9_100).forEach(this::addOrRemove)))
