@@ -58,7 +58,8 @@ class LargeStateE2eTest {
         HEAP,
         "-XX:-UseSerialGC",
         "-XX:+UseG1GC",
-        "-XX:G1HeapRegionSize=1m", "-XX:MaxNewSize=24m",
+        "-XX:G1HeapRegionSize=1m",
+        "-XX:MaxNewSize=24m",
         "-XX:+ExitOnOutOfMemoryError",
         "-Dclaviger.cluster.snapshot-bytes=" + (4 << 20)
     };

@@ -200,7 +200,8 @@ class LauncherE2eTest {
 
     @ParameterizedTest
     @CsvSource({
-        "-Xmx2g, true",
+        "-Xmx32g, true",
+        "-XX:G1HeapRegionSize=16m, false",
         "-Xmn64m, false",
         "-XX:NewSize=64m, false",
         "-XX:NewRatio=3, false",
@@ -214,6 +215,7 @@ class LauncherE2eTest {
         assertThat(result.status()).as(result.err()).isZero();
         String output = result.out() + result.err();
         assertThat(output.contains("MaxNewSize=24m")).isEqualTo(isSmall);
+        assertThat(!isSmall || output.contains("G1HeapRegionSize=1m")).isTrue();
         assertThat(output).doesNotContainIgnoringCase("[warning").doesNotContain("VM warning");
     }
 
