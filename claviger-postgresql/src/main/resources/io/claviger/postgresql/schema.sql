@@ -1049,6 +1049,9 @@ END $$;
 -- The price: a holder or record is missing for a moment if its renewal is still being committed when its time ends (P6).
 -- No query joins two tables: for tables that were empty at their last ANALYZE, PostgreSQL would choose a quadratic plan.
 
+-- A reader takes the view locks before live, so the same order here avoids a deadlock. LOCK would also take the tables.
+ALTER VIEW IF EXISTS locks ALTER COLUMN name DROP DEFAULT;
+
 -- This view has no keys. OFFSET 0 makes it look up the session of a claim only once.
 CREATE OR REPLACE VIEW live AS
 SELECT c.lock, c.place, c.name, c.capacity, c.permits, c.token, coalesce(c.session, 0) AS session,
@@ -1100,7 +1103,7 @@ BEGIN
         ORDER BY r.key
     LOOP
         CONTINUE WHEN path !~ '^.+/(?:[^/%]|%2F|%25)+$';
-        key := split_part(path, '/', -1);
+        key := reverse(split_part(reverse(path), '/', 1));
         lock_name := decode(left(path, -length(key) - 1), 'escape');
         BEGIN
             job := readable(lock_name);
@@ -1135,7 +1138,9 @@ RETURNS TABLE (place bigint, name bytea, capacity int, permits int, token bigint
 $$;
 
 -- Two views for people with psql. Only a function can have its own settings for the planner.
-CREATE OR REPLACE VIEW runs AS SELECT * FROM list_runs();
+IF to_regclass('runs') IS NULL THEN
+    CREATE VIEW runs AS SELECT * FROM list_runs();
+END IF;
 
 CREATE OR REPLACE VIEW locks AS
 SELECT readable(name) AS name,

@@ -70,13 +70,14 @@ class SchemaTest {
     }
 
     @Test
-    void P11_anUpgradeOfVersion2WorksBesideADump_andHidesNoRestore() throws Exception {
+    void P11_anUpgradeOfVersion2WorksBesideADumpAndAReaderOfRuns_andHidesNoRestore() throws Exception {
         String schema = server.install(2);
         // A copy of this row has another xmin.
         server.sql("UPDATE " + schema + ".origin SET writer = writer");
         try (Connection dump = server.connect()) {
             TestServer.sql(dump, "SET search_path = " + schema);
             TestServer.sql(dump, "BEGIN; LOCK setting, origin, session, claim, record IN ACCESS SHARE MODE");
+            TestServer.sql(dump, "SELECT count(*) FROM runs");
             server.sql(PostgresSchema.sql(schema));
         }
         assertThat(server.sql("SELECT " + schema + ".recover() > '0'")).isEqualTo("t");
