@@ -42,6 +42,15 @@ class FileLogTest {
     }
 
     @Test
+    void S12_aBlockTakesNoMoreSectorsThanItNeeds_asInStoredLogs() {
+        int filling = BlockFormat.SECTOR - BlockFormat.HEADER - Integer.BYTES;
+        BlockFormat format = BlockFormat.create();
+
+        assertThat(format.encode(1, List.of(new byte[filling]))).hasSize(512);
+        assertThat(format.encode(1, List.of(new byte[filling + 1]))).hasSize(1_024);
+    }
+
+    @Test
     void allWaitingEntriesShareOneWriteAndOneFsync() throws IOException {
         SimulatedServer server = SimulatedServer.start(disk);
         server.run();
