@@ -11,8 +11,8 @@ final class Walk<K, E> {
     /** The budget of a step: about 15,000 locks with short names. */
     static final long STEP_BYTES = 2 << 20;
 
-    /** Commands can undo the work of sorting. So that a pass ends even then, its budget doubles after this many steps. */
-    static final int STEPS_PER_DOUBLING = 32;
+    /** Commands can undo the work of sorting. So that a pass ends even then, its budget doubles after the steps for a million locks. */
+    static final int STEPS_PER_DOUBLING = 80;
 
     private static final int MAX_DOUBLINGS = 32;
 

@@ -26,7 +26,8 @@ import java.util.function.LongSupplier;
  * measurement. By default it lives for ten minutes, also without its connection.
  */
 final class BulkSession implements Closeable {
-    private static final int COMMANDS_PER_FRAME = 4_000;
+    /** The longest commands, the records of jobs, have 320 bytes. A frame has at most 1 MiB. */
+    private static final int COMMANDS_PER_FRAME = 3_000;
 
     private final int port;
     private final Response.Opened opened;
