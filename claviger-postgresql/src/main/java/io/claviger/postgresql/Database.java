@@ -44,6 +44,10 @@ final class Database implements AutoCloseable {
 
     private final ConnectionSource source;
     private final Connection connection;
+
+    /** The driver's own connection behind that of a pool. */
+    private final Connection physical;
+
     private final String schema;
     private final boolean autoCommit;
     private final int networkTimeoutMillis;
@@ -68,6 +72,7 @@ final class Database implements AutoCloseable {
         }
         this.source = source;
         this.connection = connection;
+        this.physical = connection.unwrap(PGConnection.class) instanceof Connection own ? own : connection;
         this.schema = PostgresSchema.identifier(schema);
         this.autoCommit = connection.getAutoCommit();
         this.networkTimeoutMillis = connection.getNetworkTimeout();
@@ -207,7 +212,8 @@ final class Database implements AutoCloseable {
         try {
             if (!returned) {
                 aborted = true;
-                connection.abort(Runnable::run);
+                // Agroal would leave the socket open, and never take the connection back.
+                physical.abort(Runnable::run);
             }
         } catch (SQLException alreadyClosed) {
             return;

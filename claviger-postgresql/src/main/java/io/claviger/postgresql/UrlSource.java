@@ -142,6 +142,12 @@ final class UrlSource implements ConnectionSource {
             settings.putIfAbsent("socketFactory", HostAddressFactory.class.getName());
         }
         url.tls().apply(settings);
+        if (LibpqSslFactory.class.getName().equals(settings.get("sslfactory")) && !driverSeesPlugIns()) {
+            throw new Failures.Known(
+                    ConnectFailure.OTHER,
+                    "the TLS options of this URL need the JDBC driver and claviger-postgresql in the same class loader."
+                            + " Put them together, or pass a DataSource to PostgresConfig.of");
+        }
         String place = "jdbc:postgresql://" + host + "/" + URLEncoder.encode(url.database(), StandardCharsets.UTF_8);
         Connection connection = new Driver().connect(place, settings);
         if (connection == null) {

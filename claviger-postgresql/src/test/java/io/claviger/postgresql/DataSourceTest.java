@@ -72,6 +72,31 @@ class DataSourceTest {
         }
     }
 
+    /** After {@code abort}, a connection of Agroal keeps its socket, and ignores {@code close}. */
+    @Test
+    void anAbortedConnectionLosesItsSocket_andReturnsToItsPool() throws Exception {
+        Connection real = server.connect();
+        List<String> calls = new CopyOnWriteArrayList<>();
+        Connection pooled = (Connection) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                    calls.add(method.getName());
+                    return method.getName().matches("abort|set.*") ? null : method.invoke(real, arguments);
+                });
+        PGSimpleDataSource pool = new PGSimpleDataSource() {
+            @Override
+            public Connection getConnection() {
+                return pooled;
+            }
+        };
+
+        try (Database database = Database.open(server.settings(schema), new ConnectionSource.Borrowed(pool))) {
+            database.abort();
+            assertThat(real.isClosed()).isTrue();
+        }
+
+        assertThat(calls).contains("close").doesNotContain("abort");
+    }
+
     @Test
     void aPooledConnectionStillWorksAfterTheSchemaWasInstalledAnew() throws Exception {
         try (HikariDataSource pool = pool(1)) {

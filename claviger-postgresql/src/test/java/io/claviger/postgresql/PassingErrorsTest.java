@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Tests that no error of the database ends a client, and that no connection stops the timers. */
@@ -86,7 +87,12 @@ class PassingErrorsTest {
             public Connection getConnection() throws SQLException {
                 Connection real = server.connect();
                 return (Connection) Proxy.newProxyInstance(
-                        getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
+                        getClass().getClassLoader(),
+                        new Class<?>[] {Connection.class, PGConnection.class},
+                        (proxy, method, arguments) -> {
+                            if (method.getName().equals("unwrap")) {
+                                return proxy;
+                            }
                             if (method.getName().equals("abort")) {
                                 aborting.complete(null);
                             }
