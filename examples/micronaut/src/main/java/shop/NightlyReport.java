@@ -5,6 +5,7 @@ import io.claviger.once.CalendarPeriod;
 import io.micronaut.scheduling.annotation.Scheduled;
 import jakarta.inject.Singleton;
 import java.sql.SQLException;
+import java.time.Clock;
 
 /** A job that all instances start, and that succeeds once. */
 @Singleton
@@ -17,8 +18,11 @@ class NightlyReport {
         this.accounts = accounts;
     }
 
-    @Scheduled(cron = "${report.cron}")
+    @Scheduled(cron = "${report.cron}", zoneId = "UTC")
     void run() throws InterruptedException, SQLException {
-        client.oncePer("report", CalendarPeriod.DAY).run(attempt -> accounts.report(attempt.key()));
+        client.oncePer("report", CalendarPeriod.DAY)
+                .withClock(Clock.systemUTC())
+                .outlastingOutages()
+                .run(attempt -> accounts.report(attempt.key()));
     }
 }

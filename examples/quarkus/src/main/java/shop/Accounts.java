@@ -26,13 +26,13 @@ public class Accounts {
         client.runLocked("account/" + id, lease -> withdraw(id, cents, lease));
     }
 
-    @Transactional(value = TxType.REQUIRES_NEW, rollbackOn = Exception.class)
+    @Transactional(value = TxType.REQUIRES_NEW, rollbackOn = Throwable.class)
     void withdraw(long id, long cents, Lease lease) throws SQLException {
         update("UPDATE account SET cents = ? WHERE id = ?", balance(id) - cents, id);
         lease.checkpoint(); // Rolls back if the lock is lost.
     }
 
-    @Transactional(rollbackOn = Exception.class)
+    @Transactional(rollbackOn = Throwable.class)
     public void report(String run) throws SQLException {
         update("INSERT INTO report SELECT ?, sum(cents) FROM account", run);
     }

@@ -26,7 +26,9 @@ class NightlyReport {
     synchronized void run(ScheduledExecution start) throws InterruptedException, SQLException {
         if (!stopped) {
             Instant next = start.getTrigger().getNextFireTime();
-            client.onceAt("report", start.getScheduledFireTime(), next).run(attempt -> accounts.report(attempt.key()));
+            client.onceAt("report", start.getScheduledFireTime(), next)
+                    .outlastingOutages()
+                    .run(attempt -> accounts.report(attempt.key()));
         }
     }
 

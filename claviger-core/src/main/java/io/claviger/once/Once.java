@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -230,6 +231,15 @@ public final class Once {
         return new Once(client, lock, key, turns.onceMore());
     }
 
+    /**
+     * Returns this job for a scheduler, which would not repeat a failed start (SPEC O21). If the backend is away before the task has
+     * begun, {@link #run} and {@link #call} keep trying with the same key: for an hour, or until the next scheduled time or period.
+     * They log the first failure. A refusal, an interrupt and closing the client end the wait.
+     */
+    public Once outlastingOutages() {
+        return new Once(client, lock, key, turns.outlasting());
+    }
+
     /** Returns this job with the key that it has now, even if its period ends. */
     public Once withCurrentKey() {
         Key current = key.apply(turns.clock());
@@ -367,6 +377,25 @@ public final class Once {
     private <R, E extends Exception> R perform(Function<Done, R> ifDone, Work<R, E> work)
             throws InterruptedException, E {
         JobStart start = JobStart.of(this);
+        OutageWait outage =
+                new OutageWait(describe(name(), key()), start, client.backend().time(), turns.log());
+        AtomicBoolean mayRepeat = new AtomicBoolean(turns.outlasts());
+        while (true) {
+            try {
+                return tryOnce(start, ifDone, attempt -> {
+                    mayRepeat.set(false);
+                    return work.perform(attempt);
+                });
+            } catch (RuntimeException failure) {
+                if (!mayRepeat.get() || !outage.pauseAfter(failure)) {
+                    throw failure;
+                }
+            }
+        }
+    }
+
+    private <R, E extends Exception> R tryOnce(JobStart start, Function<Done, R> ifDone, Work<R, E> work)
+            throws InterruptedException, E {
         CompletableFuture<Void> known = start.begun();
         Optional<Duration> limit = waitLimit();
         Optional<Lease> granted = limit.isPresent() ? lock.acquire(limit.get()) : Optional.of(lock.acquire());

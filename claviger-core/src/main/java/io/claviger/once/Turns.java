@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param attempts the number of attempts of all callers together
  * @param again whether the caller makes an attempt whatever the record says (O23)
+ * @param outlasts whether a call keeps trying during an outage (O21)
  * @param log gets warnings, and the reason why a call does nothing
  * @param unstarted an attempt of this job that may be recorded although it has never begun
  */
@@ -37,6 +38,7 @@ record Turns(
         Clock clock,
         boolean watched,
         boolean again,
+        boolean outlasts,
         BiConsumer<System.Logger.Level, String> log,
         AtomicReference<@Nullable Unstarted> unstarted) {
     /** The value of an attempt's record, and the value that it has replaced. */
@@ -48,28 +50,33 @@ record Turns(
                 Clock.system(ZoneId.systemDefault()),
                 true,
                 false,
+                false,
                 (level, text) -> System.getLogger(Once.class.getName()).log(level, text),
                 new AtomicReference<@Nullable Unstarted>());
     }
 
     Turns withAttempts(int limit) {
-        return new Turns(limit, clock, watched, again, log, unstarted);
+        return new Turns(limit, clock, watched, again, outlasts, log, unstarted);
     }
 
     Turns withClock(Clock other) {
-        return new Turns(attempts, other, watched, again, log, unstarted);
+        return new Turns(attempts, other, watched, again, outlasts, log, unstarted);
     }
 
     Turns withLog(BiConsumer<System.Logger.Level, String> other) {
-        return new Turns(attempts, clock, watched, again, other, unstarted);
+        return new Turns(attempts, clock, watched, again, outlasts, other, unstarted);
     }
 
     Turns unwatched() {
-        return new Turns(attempts, clock, false, again, log, unstarted);
+        return new Turns(attempts, clock, false, again, outlasts, log, unstarted);
     }
 
     Turns onceMore() {
-        return new Turns(attempts, clock, watched, true, log, unstarted);
+        return new Turns(attempts, clock, watched, true, outlasts, log, unstarted);
+    }
+
+    Turns outlasting() {
+        return new Turns(attempts, clock, watched, again, true, log, unstarted);
     }
 
     /** Does the work of {@link Once#begin}. */
