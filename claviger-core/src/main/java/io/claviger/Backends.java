@@ -1,6 +1,5 @@
 package io.claviger;
 
-import io.claviger.internal.BundledProvider;
 import io.claviger.internal.Reasons;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.UrlFailure;
@@ -15,7 +14,7 @@ import java.util.TreeSet;
  * Finds the backend for a URI by its scheme.
  *
  * <p>Claviger's own providers are found by name, because most tools that build one jar keep only one of the files that
- * {@link ServiceLoader} reads. That file is left to the providers of others.
+ * {@link ServiceLoader} reads. Their own files serve programs that use that loader, and tools that remove unused classes.
  */
 final class Backends {
     /** The classes by scheme. Each name is one literal, so that a tool that relocates packages rewrites it. */
@@ -47,8 +46,10 @@ final class Backends {
             return Optional.empty();
         }
         try {
-            Class<? extends BundledProvider> type = Class.forName(name).asSubclass(BundledProvider.class);
-            return Optional.of((LockBackendProvider) type.getConstructor().newInstance());
+            return Optional.of(Class.forName(name)
+                    .asSubclass(LockBackendProvider.class)
+                    .getConstructor()
+                    .newInstance());
         } catch (ClassNotFoundException artifactIsMissing) {
             return Optional.empty();
         } catch (ReflectiveOperationException broken) {
@@ -77,7 +78,8 @@ final class Backends {
                 new IllegalArgumentException("no backend for " + StrayCharacters.quoted(withoutPassword(uri))
                         + ". Expected claviger://HOST (needs the artifact claviger-client),"
                         + " postgresql://USER@HOST/DATABASE (needs claviger-postgresql),"
-                        + " dynamodb:TABLE (needs claviger-dynamodb) or local:. Schemes on the class path: "
+                        + " dynamodb:TABLE (needs claviger-dynamodb) or local:. For a backend of others in a fat jar, merge the files of"
+                        + " META-INF/services. Schemes on the class path: "
                         + String.join(", ", schemes)),
                 UrlFailure.UNKNOWN_SCHEME);
     }

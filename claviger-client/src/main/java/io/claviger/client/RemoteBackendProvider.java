@@ -1,13 +1,12 @@
 package io.claviger.client;
 
-import io.claviger.internal.BundledProvider;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 
 /** Connects to the servers of a URI such as {@code claviger://HOST:PORT,…}; see {@link RemoteConfig#parse}. */
-public final class RemoteBackendProvider implements LockBackendProvider, BundledProvider {
+public final class RemoteBackendProvider implements LockBackendProvider {
 
-    /** Called by {@link io.claviger.LockClient#connect}. */
+    /** Called by {@link io.claviger.LockClient#connect} and {@link java.util.ServiceLoader}. */
     public RemoteBackendProvider() {}
 
     @Override
@@ -21,9 +20,9 @@ public final class RemoteBackendProvider implements LockBackendProvider, Bundled
     }
 
     /** Connects to the Unix domain socket of a server on this machine, such as {@code claviger+unix:/PATH}. */
-    public static final class OfSocket implements LockBackendProvider, BundledProvider {
+    public static final class OfSocket implements LockBackendProvider {
 
-        /** Called by {@link io.claviger.LockClient#connect}. */
+        /** Called by {@link io.claviger.LockClient#connect} and {@link java.util.ServiceLoader}. */
         public OfSocket() {}
 
         @Override

@@ -1,7 +1,6 @@
 package io.claviger.local;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.internal.BundledProvider;
 import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
@@ -14,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * Opens {@code local:} and {@code local:NAME}. Clients with the same name share one space. The space is dropped when
  * its last client closes, unless a lock is still taken in it.
  */
-public final class LocalBackendProvider implements LockBackendProvider, BundledProvider {
+public final class LocalBackendProvider implements LockBackendProvider {
     private static final Map<String, Shared> SPACES = new HashMap<>();
 
     /**
@@ -23,7 +22,7 @@ public final class LocalBackendProvider implements LockBackendProvider, BundledP
      */
     private static long highestNumber;
 
-    /** Called by {@link io.claviger.LockClient#connect}. */
+    /** Called by {@link io.claviger.LockClient#connect} and {@link java.util.ServiceLoader}. */
     public LocalBackendProvider() {}
 
     @Override

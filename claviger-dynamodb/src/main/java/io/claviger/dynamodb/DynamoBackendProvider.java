@@ -1,13 +1,12 @@
 package io.claviger.dynamodb;
 
-import io.claviger.internal.BundledProvider;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 
 /** Opens an address {@code dynamodb:TABLE?…}; see {@link DynamoConfig#parse}. */
-public final class DynamoBackendProvider implements LockBackendProvider, BundledProvider {
+public final class DynamoBackendProvider implements LockBackendProvider {
 
-    /** Called by {@link io.claviger.LockClient#connect}. */
+    /** Called by {@link io.claviger.LockClient#connect} and {@link java.util.ServiceLoader}. */
     public DynamoBackendProvider() {}
 
     @Override

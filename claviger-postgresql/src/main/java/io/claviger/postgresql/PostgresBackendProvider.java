@@ -1,13 +1,12 @@
 package io.claviger.postgresql;
 
-import io.claviger.internal.BundledProvider;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 
 /** Connects to the database of a URL such as {@code postgresql://USER@HOST/DATABASE}; see {@link PostgresConfig#of(String)}. */
-public class PostgresBackendProvider implements LockBackendProvider, BundledProvider {
+public class PostgresBackendProvider implements LockBackendProvider {
 
-    /** Called by {@link io.claviger.LockClient#connect}. */
+    /** Called by {@link io.claviger.LockClient#connect} and {@link java.util.ServiceLoader}. */
     public PostgresBackendProvider() {}
 
     @Override

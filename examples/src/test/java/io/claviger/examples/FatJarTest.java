@@ -1,23 +1,19 @@
 package io.claviger.examples;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.claviger.LockClient;
 import io.claviger.client.RemoteConfig;
 import io.claviger.dynamodb.DynamoConfig;
-import io.claviger.internal.BundledProvider;
 import io.claviger.postgresql.PostgresConfig;
 import io.claviger.spi.LockBackendProvider;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
-import java.util.List;
+import java.util.ServiceLoader;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -38,29 +34,10 @@ class FatJarTest {
     }
 
     @Test
-    void noArtifactHidesTheServiceFileOfAnotherBackend() throws IOException {
-        assertThat(serviceFiles(LockBackendProvider.class)).isEmpty();
-    }
-
-    @Test
-    void eachProviderIsListedForToolsThatRemoveUnusedClasses() throws Exception {
-        List<String> schemes = new ArrayList<>();
-        for (URL file : serviceFiles(BundledProvider.class)) {
-            try (InputStream in = file.openStream()) {
-                for (String name : new String(in.readAllBytes(), UTF_8).lines().toList()) {
-                    schemes.add(Class.forName(name)
-                            .asSubclass(LockBackendProvider.class)
-                            .getConstructor()
-                            .newInstance()
-                            .scheme());
-                }
-            }
-        }
-        assertThat(schemes).containsExactlyInAnyOrder(ALL.split(", ", -1));
-    }
-
-    private static List<URL> serviceFiles(Class<?> type) throws IOException {
-        return Collections.list(type.getClassLoader().getResources(SERVICES + type.getName()));
+    void theServiceLoaderListsTheSameBackends() {
+        assertThat(ServiceLoader.load(LockBackendProvider.class))
+                .map(LockBackendProvider::scheme)
+                .containsExactlyInAnyOrder(ALL.split(", ", -1));
     }
 
     /** Returns the schemes that a program has, with the artifacts of some classes but without their service files. */
