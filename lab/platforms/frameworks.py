@@ -63,12 +63,12 @@ def run_instances(work: Workspace, database: Database, jars: list[Path], reports
         await_that(lambda: count("report") >= wanted, "the job runs", seen)
         block_reports()
     await_that(lambda: count("pg_locks WHERE relation = 'report'::regclass AND NOT granted"), "a job has begun", seen)
-    await_that(lambda: count("claviger.locks WHERE name = 'report' AND state = 'waits'"), "an instance stands by", seen)
+    await_that(lambda: count("claviger.locks WHERE name LIKE '%report' AND state = 'waits'"), "an instance stands by", seen)
     written = count("report")
     for instance in instances:
         instance.terminate()
     time.sleep(2)
-    check(count("claviger.locks WHERE name = 'report' AND state = 'holds'"), "a job keeps its lock at shutdown", seen())
+    check(count("claviger.locks WHERE name LIKE '%report' AND state = 'holds'"), "a job keeps its lock at shutdown", seen())
     tell_blocker("COMMIT;")
     await_that(lambda: all(instance.poll() is not None for instance in instances), "the instances end", seen)
 

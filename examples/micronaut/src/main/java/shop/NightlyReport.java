@@ -20,7 +20,7 @@ class NightlyReport {
 
     @Scheduled(cron = "${report.cron}", zoneId = "UTC")
     void run() throws InterruptedException, SQLException {
-        client.oncePer("report", CalendarPeriod.DAY)
+        client.oncePer("daily-report", CalendarPeriod.DAY)
                 .withClock(Clock.systemUTC())
                 .outlastingOutages()
                 .run(attempt -> accounts.report(attempt.key()));
