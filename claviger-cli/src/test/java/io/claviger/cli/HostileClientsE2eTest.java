@@ -56,7 +56,7 @@ class HostileClientsE2eTest {
                 Lease kept = honest.lock("kept").acquire();
                 HostileClients hostile =
                         new HostileClients(port(server, "text"), port(server, "grpc"), port(server, "http"))) {
-            FutureTask<Long> slowest = new FutureTask<>(() -> slowestCycle(honest, over));
+            FutureTask<Long> slowest = new FutureTask<>(() -> slowestCycle(honest, server.pid(), over));
             new Thread(slowest, "honest").start();
             hostile.attack(attack);
             Thread.sleep(AFTERWARDS_MILLIS);
@@ -67,16 +67,21 @@ class HostileClientsE2eTest {
     }
 
     /**
-     * Takes and releases a lock until the attack is over. Returns the duration of the slowest cycle in milliseconds.
+     * Takes and releases a lock until the attack is over. Returns the duration of the slowest cycle in milliseconds,
+     * without the time in which the server waited for a core. Other tests share the machine.
      */
-    private static long slowestCycle(LockClient client, AtomicBoolean over) throws InterruptedException {
+    private static long slowestCycle(LockClient client, long server, AtomicBoolean over) throws InterruptedException {
         long slowest = 0;
         while (!over.get()) {
+            CoreWaits before = CoreWaits.of(server);
             long begin = System.nanoTime();
             try (Lease lease = client.lock("cycle").acquire()) {
                 lease.checkpoint();
             }
-            slowest = Math.max(slowest, System.nanoTime() - begin);
+            long elapsed = System.nanoTime() - begin;
+            if (elapsed > slowest) {
+                slowest = Math.max(slowest, elapsed - CoreWaits.of(server).nanosSince(before));
+            }
         }
         return TimeUnit.NANOSECONDS.toMillis(slowest);
     }

@@ -77,6 +77,10 @@ final class Program implements AutoCloseable {
         return new Program(builder);
     }
 
+    long pid() {
+        return process.pid();
+    }
+
     /** Waits until the program has ended. */
     Result await() throws Exception {
         if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
