@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CycleLoad {
     private static final String USAGE =
-            "CycleLoad service=claviger|http|redis|postgres|etcd|etcd-json|zookeeper|shedlock|registry at=URI-or-port [server-pid=N,...]\n"
+            "CycleLoad service=claviger|http|ldlm-grpc|ldlm-rest|redis|postgres|etcd|etcd-json|zookeeper|shedlock|registry"
+                    + " at=URI-or-port [server-pid=N,...]\n"
                     + "each line of the input: " + CycleTurn.USAGE;
 
     /** Timeout for a thread's last acquire and release. After that the run is given up. */
@@ -41,7 +42,7 @@ public final class CycleLoad {
 
     private final String run = Long.toString(System.currentTimeMillis(), 36);
 
-    private CycleLoad(String serviceName, Connections connections, List<Long> serverPids) {
+    CycleLoad(String serviceName, Connections connections, List<Long> serverPids) {
         this.serviceName = serviceName;
         this.connections = connections;
         this.serverPids = serverPids;
@@ -75,7 +76,7 @@ public final class CycleLoad {
         return true;
     }
 
-    private Result measure(CycleTurn turn) throws IOException, InterruptedException {
+    Result measure(CycleTurn turn) throws IOException, InterruptedException {
         Baton baton = turn.names() == Names.ONE ? new Baton() : null;
         LockService service = connections.at(turn.distanceMillis());
         List<ThreadLock> locks = new ArrayList<>();

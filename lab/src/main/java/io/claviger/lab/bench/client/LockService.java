@@ -24,8 +24,8 @@ interface LockService extends AutoCloseable {
     /**
      * Opens the service with the given name.
      *
-     * @param name {@code claviger}, {@code http} (its HTTP API), {@code redis}, {@code postgres}, {@code etcd}, {@code etcd-json},
-     *     {@code zookeeper}, {@code shedlock} or {@code registry}
+     * @param name {@code claviger}, {@code http} (its HTTP API), {@code ldlm-grpc}, {@code ldlm-rest}, {@code redis}, {@code postgres},
+     *     {@code etcd}, {@code etcd-json}, {@code zookeeper}, {@code shedlock} or {@code registry}
      * @param address a URI for Claviger, a JDBC URL for PostgreSQL and the last two, a port on 127.0.0.1 for the others
      * @throws IllegalArgumentException if there is no such service
      */
@@ -37,12 +37,14 @@ interface LockService extends AutoCloseable {
             case "etcd" -> new EtcdService(Integer.parseInt(address));
             case "zookeeper" -> new ZooKeeperService(Integer.parseInt(address));
             case "http" -> new HttpService(Integer.parseInt(address));
+            case "ldlm-grpc" -> new LdlmGrpcService(Integer.parseInt(address));
+            case "ldlm-rest" -> new LdlmRestService(Integer.parseInt(address));
             case "etcd-json" -> new EtcdJsonService(Integer.parseInt(address));
             case "shedlock" -> JdbcPeers.shedLock(address);
             case "registry" -> JdbcPeers.registry(address);
             default ->
                 throw new IllegalArgumentException(
-                        "service is claviger, http, redis, postgres, etcd, etcd-json, zookeeper, shedlock or registry, not '"
+                        "service is claviger, http, ldlm-grpc, ldlm-rest, redis, postgres, etcd, etcd-json, zookeeper, shedlock or registry, not '"
                                 + name + "'");
         };
     }

@@ -1,4 +1,4 @@
-/** Benchmarks of the Java client, and of locks on Redis, PostgreSQL, etcd and ZooKeeper for comparison. */
+/** Benchmarks of the Java client, and of locks on Redis, PostgreSQL, etcd, ZooKeeper and LDLM for comparison. */
 @NullMarked
 package io.claviger.lab.bench.client;
 

@@ -1,4 +1,0 @@
-@NullMarked
-package io.claviger.lab.bench.ldlm;
-
-import org.jspecify.annotations.NullMarked;
