@@ -1,7 +1,6 @@
 package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.LockNames;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -11,7 +10,6 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Once;
-import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger once forget}: deletes the record of a run, or all records of a job. */
@@ -27,9 +25,7 @@ import java.util.Optional;
         },
         usage = "claviger once forget [options] NAME KEY|--all",
         footer = "Exit status: 0 done, 1 no such run, 123 running or refused, 125 no server.")
-final class OnceForgetCommand extends RunsCommand {
-    @Argument(label = "NAME")
-    private String job = "";
+final class OnceForgetCommand extends JobChangeCommand {
 
     @Argument(label = "KEY", index = 1, optional = true)
     private Optional<String> key = Optional.empty();
@@ -49,33 +45,25 @@ final class OnceForgetCommand extends RunsCommand {
     }
 
     @Override
-    boolean onlyReads() {
-        return false;
-    }
-
-    @Override
-    protected int run() {
-        LockNames.check(List.of(job));
+    int change(String job) {
         if (scope.all == key.isPresent()) {
             throw new BadOptionException(
                     scope.all
                             ? "--all cannot be combined with a KEY. Leave out one of them"
                             : "KEY is missing. Take it from 'claviger once ls', or retire the job with --all");
         }
-        return key.map(this::forgetRun).orElseGet(() -> withRuns(this::forgetJob));
+        return key.map(run -> forgetRun(job, run)).orElseGet(() -> withRuns(runs -> forgetJob(runs, job)));
     }
 
-    private int forgetJob(JobRuns runs) {
+    private int forgetJob(JobRuns runs, String job) {
         if (runs.forgetAll(job)) {
             out().println("forgot all runs of " + LockWords.quoted(job) + ". No check expects it, until it runs again");
             return 0;
         }
-        literal.check(job);
-        complain("there is no run of " + LockWords.quoted(job) + ". To see the jobs: claviger once check");
-        return NOTHING;
+        return noJob("there is no run of ", job);
     }
 
-    private int forgetRun(String key) {
+    private int forgetRun(String job, String key) {
         try {
             Once.check(job, key);
         } catch (IllegalArgumentException invalid) {
@@ -87,10 +75,7 @@ final class OnceForgetCommand extends RunsCommand {
                 out().println("forgot " + run + ". It can run again");
                 return 0;
             }
-            literal.check(job);
-            literal.check(key);
-            complain("there is no run of " + run + ". To see the keys: claviger once ls");
-            return NOTHING;
+            return notFound("there is no run of " + run + ". To see the keys: claviger once ls", job, key);
         });
     }
 }

@@ -1,8 +1,6 @@
 package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.LockNames;
-import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.CommandLineOnly;
@@ -11,7 +9,6 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger once mute}: keeps a job from failing the check for a time. */
@@ -26,9 +23,7 @@ import java.util.Optional;
         },
         usage = "claviger once mute [options] NAME --for TIME",
         footer = "Exit status: 0 done, 1 no such job, 123 refused, 125 no server.")
-final class OnceMuteCommand extends RunsCommand {
-    @Argument(label = "NAME")
-    private String job = "";
+final class OnceMuteCommand extends JobChangeCommand {
 
     @OptionGroup
     private final Length length = new Length();
@@ -45,21 +40,13 @@ final class OnceMuteCommand extends RunsCommand {
     }
 
     @Override
-    boolean onlyReads() {
-        return false;
-    }
-
-    @Override
-    protected int run() {
-        LockNames.check(List.of(job));
+    int change(String job) {
         Duration time = length.time.orElseThrow(() ->
                 new BadOptionException("--for is missing. Write a time such as --for 2d, or --for 0 to end the mute"));
         return withRuns(runs -> {
             Instant now = Instant.now();
             if (!runs.mute(job, time, now)) {
-                literal.check(job);
-                complain("there is no job " + LockWords.quoted(job) + ". To see the jobs: claviger once check");
-                return NOTHING;
+                return noJob("there is no job ", job);
             }
             out().println(LockWords.quoted(job)
                     + (time.isZero() ? " is not muted" : " is muted until " + minute(now.plus(time)) + " UTC"));

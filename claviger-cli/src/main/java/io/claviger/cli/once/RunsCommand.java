@@ -17,6 +17,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /** Base class of the commands for runs. Opens the client, and turns failures into messages and exit statuses. */
 abstract class RunsCommand extends CliCommand {
@@ -53,6 +54,13 @@ abstract class RunsCommand extends CliCommand {
                 throw new BadOptionException(String.valueOf(wrong.getMessage()));
             }
         }
+    }
+
+    /** Reports that nothing was found under the names that the user has typed, and returns the exit status. */
+    final int notFound(String message, String... typed) {
+        Stream.of(typed).forEach(literal::check);
+        complain(message);
+        return NOTHING;
     }
 
     /** Returns a time in UTC, for a table. */
