@@ -63,9 +63,14 @@ export class Answer {
       .replace(/(\. Nothing was changed)?\.?$/, '');
   }
 
+  /** Returns whether the call has succeeded, and a field is a list. */
+  hasList(list: unknown): list is unknown[] {
+    return this.status === 200 && Array.isArray(list);
+  }
+
   /** Returns a list in the fields of a successful answer. */
   objects(list: unknown, failed: string): Fields[] {
-    if (this.status !== 200 || !Array.isArray(list)) throw this.refusal(failed);
+    if (!this.hasList(list)) throw this.refusal(failed);
     return list.map(fieldsOf);
   }
 

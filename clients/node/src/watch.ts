@@ -24,6 +24,11 @@ export function watch<C>(context: Context, watched: Watched<C>, options: Abortab
   return new Follower(context, watched, Cancellation.of(options.signal)).iterator();
 }
 
+interface Failure extends NoAnswer {
+  /** Whether the reason is a whole message, which names the watch. */
+  readonly namesWatch?: boolean;
+}
+
 class Follower<C> {
   readonly #cancel = new Cancellation();
   readonly #growth: Growth;
@@ -99,11 +104,7 @@ class Follower<C> {
     let timeoutMs = ANSWER_MS;
     for (;;) {
       const waitMs = this.#isBehind || this.#position === '0' ? 0 : WATCH_POLL_MS;
-      const result = await this.#ask(waitMs, timeoutMs).catch((failure: unknown): NoAnswer => {
-        this.#cancel.check();
-        if (!this.#hasBegun || !isPassing(failure)) throw failure;
-        return { reason: failure.message, sent: true };
-      });
+      const result = await this.#ask(waitMs, timeoutMs).catch((failure: unknown) => this.#tolerate(failure));
       if (Array.isArray(result)) {
         if (waitMs > 0 || !this.#trouble?.refusesWaits) this.#trouble = undefined;
         return result;
@@ -118,9 +119,7 @@ class Follower<C> {
       // A watch that has not begun reports an outage by its failure.
       const warns = !trouble.hasWarned && (this.#hasBegun || result.busy || !health.isDown(asked));
       if (warns && steady() - trouble.since >= Math.min(CONNECT_MS, transport.limitMs)) {
-        const cause = result.reason.startsWith(this.#failed)
-          ? result.reason
-          : `${this.#failed}: ${health.trouble || result.reason}`;
+        const cause = result.namesWatch ? result.reason : `${this.#failed}: ${health.trouble || result.reason}`;
         warn(`${cause}. The watch goes on trying`);
         trouble.hasWarned = true;
       }
@@ -128,7 +127,14 @@ class Follower<C> {
     }
   }
 
-  async #ask(waitMs: number, timeoutMs: number): Promise<C[] | NoAnswer> {
+  /** Throws an error again, unless a later call may succeed. */
+  #tolerate(failure: unknown): Failure {
+    this.#cancel.check();
+    if (!this.#hasBegun || !isPassing(failure)) throw failure;
+    return { reason: failure.message, sent: true };
+  }
+
+  async #ask(waitMs: number, timeoutMs: number): Promise<C[] | Failure> {
     const { of, name, isPrefix } = this.watched;
     const selection = `of=${of}&${isPrefix ? 'prefix' : 'name'}=${encodeURIComponent(name)}`;
     const path = `changes?${selection}&after=${encodeURIComponent(this.#position)}&wait=${waitMs / 1000}`;
@@ -138,7 +144,9 @@ class Follower<C> {
     if (!(answer instanceof Answer)) return answer;
     if (answer.status === 404) return this.#poll();
     const { position, snapshot, changes, more, partial } = answer.fields;
-    const items = answer.objects(textOf(position) && (snapshot ?? changes), this.#failed);
+    const list = textOf(position) && (snapshot ?? changes);
+    if (!answer.hasList(list)) return { ...this.#tolerate(answer.refusal(this.#failed)), namesWatch: true };
+    const items = answer.objects(list, this.#failed);
     [this.#position, this.#polled] = [textOf(position), undefined];
     [this.#hasMore, this.#isPartial] = [more === true, partial === true];
     if (snapshot) this.#growth.reset();

@@ -42,6 +42,8 @@ class _NoAnswer(NamedTuple):
     is_tls: bool = False
     """Whether the two sides disagree about TLS. A restart can look the same for a moment."""
     was_idle: bool = False
+    lacks_files: bool = False
+    """Whether this process is at its limit of open files. The server is not at fault."""
 
 
 class Outage(NamedTuple):
@@ -85,7 +87,7 @@ class Transport:
     def unavailable(self, failed: str, perhaps: str | None = None) -> UnavailableError:
         """Returns the error for a call that others have shown to be hopeless."""
         outage = self.outage
-        silent = dict.fromkeys(self._settings.servers, "no answer in time")
+        silent = dict.fromkeys(self._settings.servers, _NoAnswer("no answer in time", sent=False))
         cause = _cause(silent) if outage is None else outage.cause
         return _unavailable(failed, cause, perhaps, outage is not None and outage.is_tls)
 
@@ -110,7 +112,7 @@ class Transport:
             raise self.unavailable(failed)
         servers, began = self._settings.servers, steady()
         deadline = began + within
-        reasons: dict[Server, str] = {}
+        failures: dict[Server, _NoAnswer] = {}
         lasting: set[Server] = set()
         refusing: set[Server] = set()
         repeated, pause, has_doubted, is_last_chance = False, 0.02, False, False
@@ -124,24 +126,24 @@ class Transport:
                 if isinstance(result, Answer):
                     self._current, self.answered_at, self.outage = index, steady(), None
                     return result
-                reasons[servers[index]] = result.reason
+                failures[servers[index]] = result
                 repeated |= result.sent
                 timed_out |= result.timed_out
                 is_in_doubt |= result.was_idle and not has_doubted
                 if result.lasting:
                     lasting.add(servers[index])
                 (refusing.add if result.is_tls else refusing.discard)(servers[index])
-                if self._current == index and result.reason != _NO_FILES:
+                if self._current == index and not result.lacks_files:
                     self._current = (index + 1) % len(servers)
                 if not needed():
                     break
                 if on_failure is not None:
-                    on_failure(_cause(reasons))
+                    on_failure(_cause(failures))
             else:
                 if self.answered_at < round_began and not is_in_doubt:
                     now, outage = steady(), self.outage
                     first_failure = now if outage is None else outage.began
-                    self.outage = Outage(first_failure, now, _cause(reasons), refusing == set(servers))
+                    self.outage = Outage(first_failure, now, _cause(failures), refusing == set(servers))
             if timed_out:
                 answer_timeout *= 2  # The servers may only be slow (L10).
             if is_in_doubt and needed():
@@ -151,7 +153,7 @@ class Transport:
             pause = min(2 * pause, _MAX_PAUSE)
             if steady() >= deadline or lasting == set(servers) or not needed():
                 perhaps = call.perhaps if repeated and call.method != "GET" else None
-                raise _unavailable(failed, _cause(reasons), perhaps, refusing == set(servers))
+                raise _unavailable(failed, _cause(failures), perhaps, refusing == set(servers))
 
     def _exchange(self, server: Server, call: Call, timeout: float, repeated: bool) -> Answer | _NoAnswer:
         try:
@@ -180,7 +182,7 @@ class Transport:
         elif isinstance(failure, OSError):
             if failure.errno in (errno.EMFILE, errno.ENFILE) or (not sent and _cannot_open_a_socket()):
                 self._lacked_files_at = steady()
-                return _NoAnswer(_NO_FILES, sent)
+                return _NoAnswer(_NO_FILES, sent, lacks_files=True)
             reason = failure.strerror or "connection closed"
         else:
             reason = "its answer is incomplete, or is not HTTP"
@@ -203,10 +205,11 @@ def _cannot_open_a_socket() -> bool:
     return False
 
 
-def _cause(reasons: dict[Server, str]) -> str:
-    if set(reasons.values()) == {_NO_FILES}:
+def _cause(failures: dict[Server, _NoAnswer]) -> str:
+    if all(failure.lacks_files for failure in failures.values()):
         return _NO_FILES
-    return f"no server is available ({'; '.join(f'{server}: {reason}' for server, reason in reasons.items())})"
+    reasons = "; ".join(f"{server}: {failure.reason}" for server, failure in failures.items())
+    return f"no server is available ({reasons})"
 
 
 def _unavailable(failed: str, cause: str, perhaps: str | None, is_lasting: bool) -> UnavailableError:

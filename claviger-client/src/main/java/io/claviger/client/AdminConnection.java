@@ -245,7 +245,7 @@ final class AdminConnection implements Connector.Listener {
 
     /** Ends the connection to a silent server, so that the next request uses another one. */
     private EndedException giveUp() {
-        Ending why = new Ending(false, connector.describe(server) + " does not answer");
+        Ending why = Ending.ofSilence(connector.describe(server));
         silent = true;
         closed = true;
         connector.execute(() -> ended(why));
@@ -303,7 +303,7 @@ final class AdminConnection implements Connector.Listener {
             } else if (response instanceof Response.Nodes seen) {
                 nodes = seen.nodes();
             } else if (response instanceof Response.Closed closed) {
-                ended(new Ending(closed.refused(), server + ": " + closed.reason(), ConnectionErrors.reasonOf(closed)));
+                ended(ConnectionErrors.announced(closed).named(server + ": " + closed.reason()));
             }
         }
     }

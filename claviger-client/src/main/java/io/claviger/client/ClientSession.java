@@ -453,7 +453,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
         if (last != null) {
             last.end();
-            streamEnded(new Connector.Ending(closed.refused(), closed.reason(), ConnectionErrors.reasonOf(closed)));
+            streamEnded(ConnectionErrors.announced(closed));
         }
     }
 

@@ -2,16 +2,18 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.RequiredModule;
 import io.claviger.internal.TlsFailure;
+import io.claviger.wire.ProtocolTexts;
+import io.claviger.wire.ProtocolTexts.PasswordRefusal;
 import io.claviger.wire.Response;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.UnresolvedAddressException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLException;
@@ -27,23 +29,22 @@ final class ConnectionErrors {
     /** The size of an HTTP/2 frame header. In a server's first frame, the last five bytes of the header are zero. */
     private static final int HTTP2_HEAD_BYTES = 9;
 
-    /** The start of a server's response at its connection limit. It is sent before the server knows the client's protocol. */
-    private static final byte[] TOO_MANY = "err,too many connections".getBytes(StandardCharsets.US_ASCII);
-
     private ConnectionErrors() {}
 
     static Ending whileConnecting(ServerAddress server, Exception failed) {
         if (failed instanceof UnknownHostException || failed instanceof UnresolvedAddressException) {
-            return new Ending(false, server + ": unknown host", ConnectFailure.UNKNOWN_HOST);
+            return new Ending(false, server + ": unknown host", ConnectFailure.UNKNOWN_HOST).named();
         }
         if (failed instanceof ConnectException) {
             return new Ending(
-                    false,
-                    refuses(server) + ". Is the server running? Start one with: claviger serve",
-                    ConnectFailure.CONNECTION_REFUSED);
+                            false,
+                            refuses(server) + ". Is the server running? Start one with: claviger serve",
+                            ConnectFailure.CONNECTION_REFUSED)
+                    .named();
         }
         if (server.socket().filter(Files::notExists).isPresent()) {
-            return new Ending(false, server + " does not exist. A server prints the path of its socket when it starts");
+            return new Ending(false, server + " does not exist. A server prints the path of its socket when it starts")
+                    .named();
         }
         return broken(server, failed);
     }
@@ -58,8 +59,8 @@ final class ConnectionErrors {
         }
         String reason = failed.getMessage() == null ? failed.getClass().getSimpleName() : line(failed.getMessage());
         return failed instanceof IOException
-                ? new Ending(false, server + ": the connection is broken: " + reason)
-                : new Ending(false, server + ": " + reason);
+                ? new Ending(false, server + ": the connection is broken: " + reason).named()
+                : new Ending(false, server + ": " + reason).named();
     }
 
     private static Ending ofTls(ServerAddress server, Throwable failed) {
@@ -81,7 +82,8 @@ final class ConnectionErrors {
         ConnectFailure reason = failure == TlsFailure.UNTRUSTED_CERTIFICATE
                 ? ConnectFailure.UNTRUSTED_CERTIFICATE
                 : ConnectFailure.OTHER;
-        return Ending.ofStranger(server + ": " + problem + RequiredModule.adviceForTls(), reason);
+        return Ending.ofStranger(server + ": " + problem + RequiredModule.adviceForTls(), reason)
+                .named();
     }
 
     private static String certificateProblem(Throwable failed) {
@@ -92,9 +94,12 @@ final class ConnectionErrors {
         return line(cause.getMessage());
     }
 
-    /** Returns why a server has announced the end of a connection. The protocol has no code for that, only a text. */
-    static ConnectFailure reasonOf(Response.Closed closed) {
-        return closed.reason().contains("password") ? ConnectFailure.PASSWORD : ConnectFailure.OTHER;
+    /** Describes an end that the server has announced. The message lacks the name of the server. */
+    static Ending announced(Response.Closed closed) {
+        return PasswordRefusal.of(closed)
+                .map(refusal -> new Ending(closed.refused(), closed.reason(), ConnectFailure.PASSWORD)
+                        .with(refusal == PasswordRefusal.MISSING ? ConnectDetails.NONE : ConnectDetails.WRONG_PASSWORD))
+                .orElseGet(() -> new Ending(closed.refused(), closed.reason()));
     }
 
     /**
@@ -106,16 +111,17 @@ final class ConnectionErrors {
     static Ending closedByServer(ServerAddress server, boolean spoke, ByteBuffer rest) {
         // A frame is shorter than 16 MiB at the start of a connection, so its first byte is zero.
         if (spoke || (rest.position() > 0 && rest.get(0) == 0)) {
-            return new Ending(false, server + " closed the connection");
+            return new Ending(false, server + " closed the connection").named();
         }
         return rest.position() > 0
                 ? foreign(server, rest.duplicate().flip())
                 : new Ending(
-                        false,
-                        server
-                                + " closed the connection. If it speaks TLS, connect with tls=on, or with --tls or"
-                                + " --tls-ca FILE on the command line. If it is in a cluster, there may be no leader now."
-                                + " It may also have too many connections");
+                                false,
+                                server
+                                        + " closed the connection. If it speaks TLS, connect with tls=on, or with --tls or"
+                                        + " --tls-ca FILE on the command line. If it is in a cluster, there may be no leader now."
+                                        + " It may also have too many connections")
+                        .named();
     }
 
     /** Returns whether a server's first bytes are those of gRPC. They could be mistaken for a Claviger frame. */
@@ -134,19 +140,21 @@ final class ConnectionErrors {
 
     /** Describes a server whose first bytes belong to another protocol. */
     static Ending foreign(ServerAddress server, ByteBuffer first) {
-        int compared = Math.min(first.remaining(), TOO_MANY.length);
-        if (first.slice(first.position(), compared).equals(ByteBuffer.wrap(TOO_MANY, 0, compared))) {
+        if (ProtocolTexts.isTooManyConnections(first)) {
             return Ending.ofFullServer(
-                    server
-                            + " has too many connections, in all or from this host. Close some, or raise its limit of open files");
+                            server
+                                    + " has too many connections, in all or from this host. Close some, or raise its limit of open files")
+                    .named();
         }
         return Ending.ofStranger(
-                isForeign(first)
-                        ? server + " is a port for LDLM's clients. Claviger's own clients use another port, by default "
-                                + ServerAddress.DEFAULT_PORT
-                        : server + " does not speak Claviger's protocol. Check the port; the default is "
-                                + ServerAddress.DEFAULT_PORT,
-                ConnectFailure.OTHER);
+                        isForeign(first)
+                                ? server
+                                        + " is a port for LDLM's clients. Claviger's own clients use another port, by default "
+                                        + ServerAddress.DEFAULT_PORT
+                                : server + " does not speak Claviger's protocol. Check the port; the default is "
+                                        + ServerAddress.DEFAULT_PORT,
+                        ConnectFailure.OTHER)
+                .named();
     }
 
     private static String line(@Nullable String text) {

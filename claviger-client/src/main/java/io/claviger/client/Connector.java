@@ -6,6 +6,7 @@ import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.engine.ByteReader;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
@@ -111,15 +112,24 @@ public interface Connector extends AutoCloseable {
      * The reason why a connection has ended.
      *
      * @param refused whether another attempt is useless: wrong password, wrong certificate, another protocol
-     * @param message one line that names the server and the problem
+     * @param message one line that describes the problem
      * @param reason the problem, for code that decides by it
      * @param full whether the server answered, but cannot serve this client now
      * @param stranger whether the refusal is not the word of a Claviger server, but another protocol or a failure of TLS. It is useless
      *     to try again at once, but a proxy, an address or a certificate may be right again later
+     * @param namesServer whether the message begins with the name of the server
+     * @param details further facts that go with the reason
      */
-    record Ending(boolean refused, String message, ConnectFailure reason, boolean full, boolean stranger) {
+    record Ending(
+            boolean refused,
+            String message,
+            ConnectFailure reason,
+            boolean full,
+            boolean stranger,
+            boolean namesServer,
+            ConnectDetails details) {
         public Ending(boolean refused, String message, ConnectFailure reason, boolean full) {
-            this(refused, message, reason, full, false);
+            this(refused, message, reason, full, false, false, ConnectDetails.NONE);
         }
 
         public Ending(boolean refused, String message, ConnectFailure reason) {
@@ -133,7 +143,32 @@ public interface Connector extends AutoCloseable {
 
         /** Returns the ending of a connection whose other side has not shown that it is the server. */
         static Ending ofStranger(String message, ConnectFailure reason) {
-            return new Ending(true, message, reason, false, true);
+            return new Ending(true, message, reason, false, true, false, ConnectDetails.NONE);
+        }
+
+        /** Returns the ending of a connection to a silent server. */
+        static Ending ofSilence(String server) {
+            return new Ending(false, server + " does not answer").named();
+        }
+
+        /** Returns a copy with a message that begins with the name of the server. */
+        public Ending named(String namingMessage) {
+            return new Ending(refused, namingMessage, reason, full, stranger, true, details);
+        }
+
+        /** Returns a copy of an ending whose message already begins with the name of the server. */
+        Ending named() {
+            return named(message);
+        }
+
+        /** Returns a copy with other details. */
+        public Ending with(ConnectDetails other) {
+            return new Ending(refused, message, reason, full, stranger, namesServer, other);
+        }
+
+        /** Returns a copy that allows another attempt. */
+        public Ending retryable() {
+            return new Ending(false, message, reason, full, false, namesServer, details);
         }
 
         /** Returns why a request could not be sent. */
@@ -147,12 +182,13 @@ public interface Connector extends AutoCloseable {
 
         /** Returns the exception for the caller who used this connection. */
         ClavigerException toException() {
-            return reason.attachTo(refused ? new RejectedException(message) : new UnavailableException(message));
+            return reason.attachTo(
+                    refused ? new RejectedException(message) : new UnavailableException(message), details);
         }
 
         /** Returns the exception for a caller whose connect timeout has passed, if this was the last attempt. */
         UnavailableException toTimeout() {
-            return reason.attachTo(new UnavailableException(trouble()));
+            return reason.attachTo(new UnavailableException(trouble()), details);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.claviger.client;
 
 import io.claviger.ServerAddress;
 import io.claviger.client.Connector.Ending;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -44,7 +45,9 @@ final class LastErrors {
                 .sorted(Comparator.comparing((Ending each) -> each.reason() == ConnectFailure.CONNECTION_REFUSED))
                 .toList();
         String message = all.stream().map(Ending::message).collect(Collectors.joining("; "));
-        return new Ending(false, message, all.get(0).reason(), all.stream().anyMatch(Ending::full));
+        return new Ending(false, message, all.get(0).reason(), all.stream().anyMatch(Ending::full))
+                .named()
+                .with(all.stream().map(Ending::details).reduce(ConnectDetails.NONE, ConnectDetails::and));
     }
 
     private static Ending named(ServerAddress server, Ending ending) {
@@ -52,10 +55,10 @@ final class LastErrors {
         if (ending.reason() == ConnectFailure.CONNECTION_REFUSED) {
             // Without the advice to start a server, which is wrong for a node.
             message = ConnectionErrors.refuses(server);
-        } else if (!message.startsWith(server.toString())) {
+        } else if (!ending.namesServer()) {
             message = server + ": " + message;
         }
-        return new Ending(false, message, ending.reason(), ending.full());
+        return ending.retryable().named(message);
     }
 
     /** Returns why the last attempt at one of several servers has failed. */

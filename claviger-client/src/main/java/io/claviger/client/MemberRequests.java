@@ -5,6 +5,7 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.client.AdminConnection.EndedException;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.Request;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
@@ -20,9 +21,6 @@ final class MemberRequests {
     static final long LIMIT_NANOS = 65_000_000_000L;
 
     private static final long PROGRESS_NANOS = 10_000_000_000L;
-
-    /** The answer of a leader of 0.1.0 to {@link ManageNodes#cancel}. */
-    private static final String CANNOT_CANCEL = "there is no node '-'";
 
     /** Another node can win the election, or the request can be lost with a connection. */
     private static final int LEAD_ATTEMPTS = 3;
@@ -60,20 +58,17 @@ final class MemberRequests {
             return Optional.empty();
         }
         return nodes.stream()
-                .filter(each -> each.name().equals(node) && each.state().startsWith(ManageNodes.JOINS))
-                .map(each -> each.state().substring(ManageNodes.JOINS.length()))
+                .filter(each -> each.name().equals(node))
+                .flatMap(each -> ProtocolTexts.progressIn(each.state()).stream())
                 .findFirst();
     }
 
     Response remove(String node) {
         if (!ManageNodes.remove(0, node).isRemoval()) {
-            throw new RejectedException("there is no node '" + node + "'");
+            throw new RejectedException(ProtocolTexts.unknownNode(node));
         }
         Response.Nodes answer = (Response.Nodes) send(number -> ManageNodes.remove(number, node));
-        Optional<String> successor = answer.nodes().stream()
-                .map(Response.Node::name)
-                .filter(next -> answer.problem().endsWith(ManageNodes.LEAD_FIRST + next))
-                .findFirst();
+        Optional<String> successor = ProtocolTexts.successorIn(answer);
         if (successor.isEmpty()) {
             return answer;
         }
@@ -105,8 +100,7 @@ final class MemberRequests {
             // A leader closes its connections when it steps down.
             return;
         }
-        if (answer.problem()
-                .equals("there is no node '" + ManageNodes.lead(0, node).node() + "'")) {
+        if (ProtocolTexts.isUnsupported(ManageNodes.lead(0, node), answer)) {
             throw new RejectedException(
                     "the leader runs 0.1.0, which cannot move the leadership. Restart or upgrade it");
         }
@@ -137,7 +131,7 @@ final class MemberRequests {
     }
 
     private static boolean leads(Response.Node node) {
-        return node.state().startsWith("leads");
+        return ProtocolTexts.isLeader(node.state());
     }
 
     private static boolean isRefusal(EndedException lost) {
@@ -146,7 +140,7 @@ final class MemberRequests {
 
     Response cancel() {
         Response answer = send(ManageNodes::cancel);
-        if (((Response.Nodes) answer).problem().equals(CANNOT_CANCEL)) {
+        if (ProtocolTexts.isUnsupported(ManageNodes.cancel(0), (Response.Nodes) answer)) {
             throw new RejectedException(
                     "the leader runs 0.1.0, which cannot cancel a change. Stop the new node, or restart the leader");
         }

@@ -180,7 +180,7 @@ final class Reconnection {
             sent = triedPassword;
             lost = accepted ? SendTime.now(time) : lost;
             ofAll = tried == null ? ending : errors.add(tried, ending);
-            trouble = new Ending(false, ofAll.message(), ofAll.reason(), ofAll.full());
+            trouble = ofAll.retryable();
             cancelTimer();
             failures++;
             delay = failures % servers.size() != 0 ? 0 : delayNanos(round(awaited));
@@ -246,9 +246,7 @@ final class Reconnection {
             accepted = false;
             // The last attempt may be too short for a response. The message of the attempt before it is more helpful.
             boolean cutShort = limit < attemptNanos && attempts >= servers.size();
-            silence = cutShort
-                    ? errors.last(server).orElse(trouble)
-                    : new Ending(false, target.describe(server) + " does not answer");
+            silence = cutShort ? errors.last(server).orElse(trouble) : Ending.ofSilence(target.describe(server));
             trouble = opened.isDone() ? trouble : silence;
             number = ++attempts;
         }

@@ -34,6 +34,11 @@ public enum ConnectFailure {
 
     /** Attaches this reason to a new exception, and returns that exception. */
     public <T extends Throwable> T attachTo(T failure) {
-        return this == OTHER ? failure : Reasons.attach(failure, this);
+        return attachTo(failure, ConnectDetails.NONE);
+    }
+
+    /** Attaches this reason and its details to a new exception, and returns that exception. */
+    public <T extends Throwable> T attachTo(T failure, ConnectDetails details) {
+        return this == OTHER ? failure : Reasons.attach(failure, this, details);
     }
 }

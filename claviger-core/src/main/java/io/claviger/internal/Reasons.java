@@ -1,6 +1,8 @@
 package io.claviger.internal;
 
+import java.io.Serializable;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Attaches a typed reason to an exception of the API, so that Claviger's own code need not read its message.
@@ -13,7 +15,12 @@ public final class Reasons {
 
     /** Attaches a reason to a new exception, and returns that exception. */
     public static <T extends Throwable> T attach(T failure, Enum<?> reason) {
-        failure.addSuppressed(new Reason(reason));
+        return attach(failure, reason, null);
+    }
+
+    /** Attaches a reason with further facts, which {@link #find} returns by their type. */
+    static <T extends Throwable> T attach(T failure, Enum<?> reason, @Nullable Serializable details) {
+        failure.addSuppressed(new Reason(reason, details));
         return failure;
     }
 
@@ -29,6 +36,9 @@ public final class Reasons {
                 if (suppressed instanceof Reason reason && type.isInstance(reason.value)) {
                     return Optional.of(type.cast(reason.value));
                 }
+                if (suppressed instanceof Reason reason && type.isInstance(reason.details)) {
+                    return Optional.ofNullable(type.cast(reason.details));
+                }
             }
         }
         return Optional.empty();
@@ -38,10 +48,12 @@ public final class Reasons {
         private static final long serialVersionUID = 1L;
 
         private final Enum<?> value;
+        private final @Nullable Serializable details;
 
-        Reason(Enum<?> value) {
+        Reason(Enum<?> value, @Nullable Serializable details) {
             super(value.name(), null, false, false);
             this.value = value;
+            this.details = details;
         }
     }
 }

@@ -2,7 +2,9 @@ package io.claviger.internal;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.util.Locale;
+import java.util.Optional;
 
 /** An error of the operating system that the JDK tells only by the message of an exception, which is read here alone. */
 public enum SystemError {
@@ -14,12 +16,17 @@ public enum SystemError {
     BROKEN_PIPE,
     /** {@code ENOENT} at the start of a process: the program or its interpreter is missing. */
     NO_SUCH_PROGRAM,
+    /** {@code EIO}, or {@code EBADMSG} and {@code EUCLEAN}, with which ext4 and XFS report their own damage. */
+    DAMAGED_STORAGE,
     /** Any other error, or one whose message the system has translated. */
     OTHER;
 
-    /** Returns the error behind an exception of a socket, a stream or the start of a process. */
+    /** Returns the error behind an exception of a socket, a file, a stream or the start of a process. */
     public static SystemError of(IOException failure) {
         String text = String.valueOf(failure.getMessage());
+        if (text.matches("(?s).*(Input/output error|I/O error|Bad message|Structure needs cleaning)")) {
+            return DAMAGED_STORAGE;
+        }
         // Newer JDKs write the second form.
         if (text.contains("error=2,") || text.contains("error: 2 (")) {
             return NO_SUCH_PROGRAM;
@@ -31,5 +38,23 @@ public enum SystemError {
             return ADDRESS_NOT_AVAILABLE;
         }
         return text.contains("Broken pipe") ? BROKEN_PIPE : OTHER;
+    }
+
+    /** Returns the system's words for a failed start of a process, without the JDK's error number. For display. */
+    public static String wordsOfStart(IOException failure) {
+        String text = String.valueOf((failure.getCause() == null ? failure : failure.getCause()).getMessage());
+        return text.replaceFirst(".*error[=:] ?\\d+,? \\(?([^)]*).*", "$1");
+    }
+
+    /** Returns the resolver's words, without the host name; empty if the JDK has left them out. For display. */
+    public static Optional<String> wordsOfResolver(UnknownHostException failure) {
+        String text = String.valueOf(failure.getMessage());
+        int colon = text.lastIndexOf(": ");
+        return colon < 0 ? Optional.empty() : Optional.of(text.substring(colon + 2));
+    }
+
+    /** Returns the system's words for a failure of a socket, without Netty's name of the system call. For display. */
+    public static String wordsOfSocket(Throwable failure) {
+        return String.valueOf(failure.getMessage()).replaceFirst("^\\w+\\(.*\\) failed( with error\\(-\\d+\\))?: ", "");
     }
 }

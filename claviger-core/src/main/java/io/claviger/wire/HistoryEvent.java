@@ -26,7 +26,7 @@ public record HistoryEvent(
     public static final int NONE = -1;
 
     /** The start of the detail of an {@link Kind#ELECTED} event that records a change of the cluster's members. */
-    public static final String MEMBERS_CHANGED = "members changed: ";
+    public static final String MEMBERS_CHANGED = ProtocolTexts.MEMBERS_CHANGED;
 
     /** The kinds of events. New ones are added at the end. */
     public enum Kind {
@@ -58,7 +58,7 @@ public record HistoryEvent(
             case REFUSED -> "Refused";
             case DISCONNECTED -> "Disconnected";
             case STARTED -> "Started";
-            case ELECTED -> detail.startsWith(MEMBERS_CHANGED) ? "Changed" : "Elected";
+            case ELECTED -> ProtocolTexts.isChangeOfMembers(this) ? "Changed" : "Elected";
         };
     }
 

@@ -153,15 +153,6 @@ public sealed interface Request {
         /** Stands in the place of the address to remove a node. */
         public static final String REMOVE = "-";
 
-        /** The start of the state of a node that is being added. Its progress follows. */
-        public static final String JOINS = "joins: ";
-
-        /** Ends the refusal to remove or replace the leader. The name of a node that can lead follows. */
-        public static final String LEAD_FIRST = ". First run: claviger cluster lead ";
-
-        /** No name begins so. A server that cannot move the leadership refuses the request. */
-        private static final String LEAD = "lead:";
-
         /** No node can have this name. So a server that cannot cancel a change refuses the request. */
         private static final String CHANGE = "-";
 
@@ -187,14 +178,12 @@ public sealed interface Request {
 
         /** Returns the request that moves the leadership to a member. */
         public static ManageNodes lead(long sequence, String node) {
-            return remove(sequence, LEAD + node);
+            return remove(sequence, ProtocolTexts.leadRequest(node));
         }
 
         /** Returns the member to which this request moves the leadership; empty for other requests. */
         public Optional<String> nextLeader() {
-            return address.equals(REMOVE) && node.startsWith(LEAD)
-                    ? Optional.of(node.substring(LEAD.length()))
-                    : Optional.empty();
+            return address.equals(REMOVE) ? ProtocolTexts.nextLeaderIn(node) : Optional.empty();
         }
 
         /** Returns whether this request cancels a change. */

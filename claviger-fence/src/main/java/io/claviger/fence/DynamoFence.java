@@ -13,7 +13,6 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.core.SdkRequest;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttribute;
@@ -56,9 +55,6 @@ public final class DynamoFence implements ExecutionInterceptor {
 
     /** Matches the keyword, not a placeholder such as {@code #set}. An attribute with this name needs a placeholder. */
     private static final Pattern SET = Pattern.compile("(?i)(?<![#:\\w.])SET\\b\\s*");
-
-    /** Matches DynamoDB's complaints that the fence's condition or attribute can cause. It has no codes for them. */
-    private static final Pattern CAUSED_BY_FENCE = Pattern.compile("(?i)size|too many operators|overlap|fence");
 
     private static final Pattern TOKEN = Pattern.compile("\\d{1,16}");
 
@@ -285,15 +281,10 @@ public final class DynamoFence implements ExecutionInterceptor {
     }
 
     private static boolean isCausedByFence(DynamoDbException failed, SdkRequest request) {
-        AwsErrorDetails details = failed.awsErrorDetails();
         return (request instanceof PutItemRequest
                         || request instanceof UpdateItemRequest
                         || request instanceof DeleteItemRequest)
-                && details != null
-                && "ValidationException".equals(details.errorCode())
-                && CAUSED_BY_FENCE
-                        .matcher(String.valueOf(details.errorMessage()))
-                        .find();
+                && DynamoRefusal.of(failed) == DynamoRefusal.INVALID_WITH_FENCE;
     }
 
     private static Throwable outdated(

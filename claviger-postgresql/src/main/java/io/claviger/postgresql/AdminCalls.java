@@ -10,6 +10,8 @@ import io.claviger.engine.SessionView;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.postgresql.Queries.Range;
 import io.claviger.wire.Protocol;
+import io.claviger.wire.ProtocolTexts;
+import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.sql.ResultSet;
@@ -136,9 +138,9 @@ final class AdminCalls {
     private static Response.ServerState state(ResultSet row) throws SQLException {
         row.next();
         return new Response.ServerState(
-                "PostgreSQL " + row.getString("server") + ", schema " + row.getInt("schema_version"),
+                ProtocolTexts.databaseVersion(row.getString("server"), row.getInt("schema_version")),
                 Math.max(0, row.getLong("uptime_nanos")),
-                row.getBoolean("synced") ? "database" : "database without fsync",
+                (row.getBoolean("synced") ? Durability.DATABASE : Durability.DATABASE_WITHOUT_FSYNC).text(),
                 row.getLong("last_number"),
                 row.getLong("last_number"),
                 row.getInt("locks"),

@@ -1,6 +1,7 @@
 package io.claviger.postgresql;
 
 import io.claviger.client.Connector.Ending;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.RequiredModule;
 import io.claviger.tls.BadSecurityFileException;
@@ -94,14 +95,14 @@ final class Failures {
 
     static Ending describe(Throwable failed, Database.Settings settings) {
         Ending ending = classify(failed, settings);
-        return new Ending(
-                ending.refused(), settings.source() + ": " + ending.message(), ending.reason(), ending.full());
+        return ending.named(settings.source() + ": " + ending.message());
     }
 
     private static Ending classify(Throwable failed, Database.Settings settings) {
         if (failed instanceof Known known) {
             boolean passes = known.reason == ConnectFailure.STANDBY || known.reason == ConnectFailure.PAUSED;
-            return new Ending(!passes, line(known), known.reason, passes);
+            Ending ending = new Ending(!passes, line(known), known.reason, passes);
+            return known.reason == ConnectFailure.PAUSED ? ending.with(new ConnectDetails(false, line(known))) : ending;
         }
         Optional<String> missingModule = RequiredModule.explain("the JDBC driver", Failures.class, failed);
         if (missingModule.isPresent()) {
@@ -114,7 +115,8 @@ final class Failures {
         String option = settings.schema().equals(PostgresSchema.DEFAULT_NAME) ? "" : " --schema " + schema;
         return switch (state(failed)) {
             case "28P01" ->
-                new Ending(true, line(failed) + ". Check the user, and " + PASS_PASSWORD, ConnectFailure.PASSWORD);
+                new Ending(true, line(failed) + ". Check the user, and " + PASS_PASSWORD, ConnectFailure.PASSWORD)
+                        .with(ConnectDetails.WRONG_PASSWORD);
             // The driver has one state for a missing password and for a server without TLS.
             case "08004" ->
                 new Ending(true, line(failed) + ". Check sslmode, and " + PASS_PASSWORD, ConnectFailure.PASSWORD);
@@ -183,7 +185,10 @@ final class Failures {
         String message = all.stream()
                 .map(each -> each.getKey() + ": " + each.getValue().message())
                 .collect(Collectors.joining("; "));
-        return new Ending(first.refused(), message, first.reason(), first.full());
+        return new Ending(first.refused(), message, first.reason(), first.full())
+                .with(all.stream()
+                        .map(each -> each.getValue().details())
+                        .reduce(ConnectDetails.NONE, ConnectDetails::and));
     }
 
     private static boolean isOfLogin(Throwable failed) {

@@ -52,6 +52,6 @@ final class SessionMemory {
 
     /** Returns the ending to report. Only a caller that is opening the client gets a refusal. */
     synchronized Ending judge(Ending ending) {
-        return running ? new Ending(false, ending.message(), ending.reason(), ending.full()) : ending;
+        return running ? ending.retryable() : ending;
     }
 }

@@ -29,6 +29,7 @@ import io.claviger.server.text.TextFront;
 import io.claviger.server.wire.LocalSocket;
 import io.claviger.server.wire.NativeSessions;
 import io.claviger.server.wire.SocketFileException;
+import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.Version;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
@@ -294,9 +295,9 @@ final class Fronts implements Service {
     /** Returns what a crash does to the state of a server, for display. */
     static String durability(ServerConfig config) {
         if (config.cluster().isPresent()) {
-            return "replicated";
+            return Durability.REPLICATED.text();
         }
-        return config.dataDirectory().isPresent() ? "durable" : "volatile";
+        return (config.dataDirectory().isPresent() ? Durability.DURABLE : Durability.VOLATILE).text();
     }
 
     private static InetSocketAddress resolve(ListenAddress where) throws UnknownHostException {

@@ -11,6 +11,7 @@ import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
+import io.claviger.wire.ProtocolTexts.Durability;
 import io.claviger.wire.Shortage;
 import io.claviger.wire.Version;
 import java.io.PrintWriter;
@@ -57,7 +58,9 @@ public final class StatusCommand extends AdminCommand {
         line("uptime", LockWords.age(status.uptime()));
         line(
                 "durability",
-                status.durability().equals("volatile") ? "volatile: a restart frees all locks" : status.durability());
+                Durability.VOLATILE.is(status.durability())
+                        ? "volatile: a restart frees all locks"
+                        : status.durability());
         status.fronts()
                 .forEach(front -> line(
                         "listener",

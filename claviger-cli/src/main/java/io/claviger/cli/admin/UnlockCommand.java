@@ -18,10 +18,10 @@ import io.claviger.client.RemoteAdmin.Grants;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
 import io.claviger.client.RemoteAdmin.Urgency;
+import io.claviger.wire.ProtocolTexts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** {@code claviger unlock}: revokes a lock from its holders. */
 @Command(
@@ -42,9 +42,6 @@ import java.util.regex.Pattern;
 @CommandLineOnly
 public final class UnlockCommand extends AdminCommand {
     private static final String UUID = "[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{12}";
-
-    /** Matches the labels that the server gives to LDLM's clients. */
-    private static final Pattern LDLM = Pattern.compile("([\\w.-]+: )?LDLM (REST )?client.*");
 
     private static final long LOOK_EVERY_MILLIS = 100;
 
@@ -153,8 +150,7 @@ public final class UnlockCommand extends AdminCommand {
     private void warnOfSilentHolders(List<Claim> holders) {
         boolean silent = holders.stream()
                 .filter(Claim::revoked)
-                .anyMatch(holder -> holder.leaseLeft().isEmpty()
-                        && LDLM.matcher(holder.label()).matches());
+                .anyMatch(holder -> holder.leaseLeft().isEmpty() && ProtocolTexts.isLdlmClient(holder.label()));
         if (silent) {
             complain("a client of LDLM holds the lock and cannot be told. The lock stays taken until this client"
                     + " unlocks it or disconnects. --now frees it at once");

@@ -13,6 +13,7 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
+import io.claviger.wire.ProtocolTexts;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -78,7 +79,7 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
     /** Completes the list of a leader of 0.1.0, which knows only its own version. */
     private static List<NodeDetails> withVersionOfLeader(List<NodeDetails> nodes, String version) {
         return nodes.stream()
-                .map(node -> node.state().startsWith("leads")
+                .map(node -> ProtocolTexts.isLeader(node.state())
                         ? new NodeDetails(
                                 node.name(),
                                 node.address(),

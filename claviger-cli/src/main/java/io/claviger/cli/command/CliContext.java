@@ -1,6 +1,7 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.process.Signals;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.FileNames;
 import io.claviger.internal.StrayCharacters;
@@ -54,7 +55,7 @@ public record CliContext(
     /** Returns a further sentence for a failure, if it is that of a job without a password; otherwise an empty text. */
     public String hintForJob(Throwable failure) {
         boolean lacksPassword = ConnectFailure.of(failure) == ConnectFailure.PASSWORD
-                && !String.valueOf(failure.getMessage()).matches("(?s).*(wrong password|authentication failed).*");
+                && !ConnectDetails.of(failure).wrongPassword();
         return lacksPassword
                         && isSet("CLAVIGER_LOCK")
                         && !isSet("CLAVIGER_PASSWORD")

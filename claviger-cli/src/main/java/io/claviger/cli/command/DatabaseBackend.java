@@ -7,6 +7,7 @@ import io.claviger.cli.options.Urls;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
+import io.claviger.internal.ConnectDetails;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Durations;
 import io.claviger.postgresql.PostgresConfig;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A PostgreSQL database. */
@@ -102,10 +102,9 @@ public final class DatabaseBackend extends Backend {
             config(connection).connect().close();
             return Optional.empty();
         } catch (ClavigerException failed) {
-            // The caller has reached the database, and has its name.
-            String start = "^.*?" + Pattern.quote(describe() + ": ");
+
             return ConnectFailure.of(failed) == ConnectFailure.PAUSED
-                    ? Optional.of(String.valueOf(failed.getMessage()).replaceFirst(start, ""))
+                    ? Optional.of(ConnectDetails.of(failed).pause())
                     : Optional.empty();
         }
     }

@@ -21,6 +21,7 @@ import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import io.claviger.wire.HistoryEvent;
+import io.claviger.wire.ProtocolTexts;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.HashSet;
@@ -39,8 +40,6 @@ final class ClientCheck {
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(10);
 
     private static final long CHANGE_OF_LEADER_MILLIS = 3_000;
-
-    private static final Set<String> HEALTHY = Set.of("leads", "follows");
 
     private final Findings findings;
     private final CliContext context;
@@ -85,7 +84,7 @@ final class ClientCheck {
         try (RemoteAdmin admin = config.connectAdmin()) {
             admin.warnings().forEach(findings::fault);
             admin.nodes().stream()
-                    .filter(node -> !HEALTHY.contains(node.state()))
+                    .filter(node -> !ProtocolTexts.isFaultless(node.state()))
                     .forEach(node ->
                             findings.fault("The node " + node.name() + " at " + node.address() + ": " + node.state()));
         } catch (RejectedException singleServer) {

@@ -7,12 +7,11 @@ import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.postgresql.PostgresSchema;
-import java.util.stream.IntStream;
+import io.claviger.wire.ProtocolTexts;
+import io.claviger.wire.ProtocolTexts.Durability;
 
 /** Checks whether the commands of this host can use their database: the login, the schema, the rights and fsync. */
 final class DatabaseCheck {
-    /** The durability in the status of a database that syncs its commits to disk. */
-    private static final String SYNCED = "database";
 
     private DatabaseCheck() {}
 
@@ -23,12 +22,12 @@ final class DatabaseCheck {
             findings.ok("The database " + database.describe() + " responds. " + status.version() + ", up "
                     + LockWords.age(status.uptime()));
             findings.ok("It is a primary, and this role may use the schema " + database.schema());
-            if (IntStream.range(1, PostgresSchema.VERSION)
-                    .anyMatch(older -> status.version().endsWith("schema " + older))) {
+            if (ProtocolTexts.schemaVersionIn(status.version()).orElse(PostgresSchema.VERSION)
+                    < PostgresSchema.VERSION) {
                 findings.ok("This version of the schema works, but version " + PostgresSchema.VERSION
                         + " is faster. To upgrade, apply the SQL of claviger schema again");
             }
-            if (!status.durability().equals(SYNCED)) {
+            if (!Durability.DATABASE.is(status.durability())) {
                 findings.fault("The database runs without fsync. After a power failure it may grant a lock that is"
                         + " still held. Set fsync = on in postgresql.conf");
             }

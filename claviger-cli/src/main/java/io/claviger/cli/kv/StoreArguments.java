@@ -6,20 +6,17 @@ import com.google.gson.stream.JsonToken;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockWords;
 import io.claviger.engine.Limits;
+import io.claviger.internal.JsonPosition;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Checks the arguments of the key-value commands. */
 public final class StoreArguments {
     private static final String STANDARD_INPUT = "-";
-
-    private static final Pattern JSON_POSITION = Pattern.compile("line \\d+ column \\d+");
 
     private StoreArguments() {}
 
@@ -91,9 +88,8 @@ public final class StoreArguments {
                 return text;
             }
         } catch (IOException | IllegalStateException invalid) {
-            // The rest of gson's message is about gson.
-            Matcher position = JSON_POSITION.matcher(String.valueOf(invalid.getMessage()));
-            throw new IllegalArgumentException("error" + (position.find() ? " at " + position.group() : ""), invalid);
+
+            throw new IllegalArgumentException("error" + JsonPosition.suffix(invalid), invalid);
         }
         throw new IllegalArgumentException("more than one document");
     }

@@ -9,6 +9,7 @@ import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
 import io.claviger.once.JobStatus;
+import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -19,8 +20,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The jobs whose trouble {@code once check --on-change} has reported. Not thread-safe.
@@ -46,9 +45,6 @@ final class Reported {
     /** A check that is further ahead had a wrong clock. */
     private static final Duration MAX_CLOCK_DIFFERENCE = Duration.ofMinutes(5);
 
-    /** A server puts the name of an identity before the label of its holder. */
-    private static final Pattern IDENTITY = Pattern.compile("[\\w.-]+(?=: )");
-
     private final KeyValueStore store;
     private final String prefix;
     private final List<String> keys = new ArrayList<>();
@@ -63,9 +59,8 @@ final class Reported {
     Reported(LockClient client, Lease lease) {
         this.store = client.keyValues().ifHolding(lease);
         String identity = client.holders(lease.name()).stream()
-                .map(holder -> IDENTITY.matcher(holder.label()))
-                .filter(Matcher::lookingAt)
-                .map(Matcher::group)
+                .flatMap(holder -> IdentifiedLabel.parse(holder.label()).stream())
+                .map(IdentifiedLabel::identity)
                 .findFirst()
                 .orElse("");
         this.prefix = DerivedNames.onceRecord(lease.name(), identity + ":");

@@ -3,14 +3,14 @@ package io.claviger.cli.output;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
+import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
+import io.claviger.wire.ProtocolTexts.ProcessLabel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -20,11 +20,6 @@ import java.util.stream.Collectors;
 public final class LockWords {
     private static final long KIB = 1_024;
 
-    /** Matches the default label of a client: its identity, user, host, process id and program. */
-    private static final Pattern PROCESS =
-            Pattern.compile("(?<identity>[\\w.-]+: |)(?:\\S+@)?(?<host>\\S+) pid (?<pid>\\d+) (?<program>.+)");
-
-    private static final String RUN = "claviger run ";
     private static final String REVOKED = " (revoked)";
 
     /** The program and host of each label. A listing may have millions of locks, but most share their labels. */
@@ -92,8 +87,7 @@ public final class LockWords {
     private static String shortForm(String label) {
         String known = SHORT_FORMS.get(label);
         if (known == null) {
-            Matcher process = PROCESS.matcher(label);
-            known = process.matches() ? program(process) : process(label);
+            known = describe(label, false);
             if (SHORT_FORMS.size() >= MAX_SHORT_FORMS) {
                 SHORT_FORMS.clear();
             }
@@ -132,18 +126,20 @@ public final class LockWords {
 
     /** Returns the program, host and process id in a label. */
     public static String process(String label) {
-        Matcher matcher = PROCESS.matcher(label);
-        if (!matcher.matches()) {
-            return label.isEmpty() ? "a client without a name" : TerminalText.of(label);
-        }
-        return program(matcher) + " (pid " + matcher.group("pid") + ")";
+        return describe(label, true);
     }
 
-    private static String program(Matcher process) {
-        String program = process.group("program");
-        return TerminalText.of(
-                process.group("identity") + (program.startsWith(RUN) ? program.substring(RUN.length()) : program)
-                        + " on " + process.group("host"));
+    private static String describe(String label, boolean withPid) {
+        Optional<IdentifiedLabel> identified = IdentifiedLabel.parse(label);
+        Optional<ProcessLabel> parsed =
+                ProcessLabel.parse(identified.map(IdentifiedLabel::own).orElse(label));
+        if (parsed.isEmpty()) {
+            return label.isEmpty() ? "a client without a name" : TerminalText.of(label);
+        }
+        ProcessLabel process = parsed.get();
+        String identity = identified.map(parts -> parts.identity() + ": ").orElse("");
+        return TerminalText.of(identity + process.program() + " on " + process.host())
+                + (withPid ? " (pid " + process.pid() + ")" : "");
     }
 
     /** Describes a holder that has ended before its minimum time. */

@@ -55,9 +55,7 @@ public final class CannotRunException extends Exception {
         if (SystemError.of(failure) == SystemError.NO_SUCH_PROGRAM) {
             return missingInterpreter(name);
         }
-        // Shows only the system's words, without the JDK's error number.
-        String message = String.valueOf((failure.getCause() == null ? failure : failure.getCause()).getMessage());
-        return notExecutable(name, message.replaceFirst(".*error[=:] ?\\d+,? \\(?([^)]*).*", "$1"));
+        return notExecutable(name, SystemError.wordsOfStart(failure));
     }
 
     /** The program was found before, so the missing file is its interpreter. */

@@ -79,20 +79,17 @@ record LockRequest(Endpoint server, String lockName) {
     }
 
     private static Answer unreachable(IOException e) {
-        String message = String.valueOf(e.getMessage());
+
         if (SystemError.of(e) == SystemError.CONNECTION_REFUSED) {
             return new ConnectionRefused();
         }
-        if (e instanceof UnknownHostException) {
-            return new Unreachable(
-                    message.contains(": ")
-                            ? message.substring(message.lastIndexOf(": ") + 2)
-                            : "Name or service not known");
+        if (e instanceof UnknownHostException unknown) {
+            return new Unreachable(SystemError.wordsOfResolver(unknown).orElse("Name or service not known"));
         }
         if (e instanceof SocketTimeoutException) {
             return new Unreachable("Connection timed out");
         }
-        return new Unreachable(OneLine.of(message));
+        return new Unreachable(OneLine.of(String.valueOf(e.getMessage())));
     }
 
     private Answer ask(TextConnection connection) {

@@ -7,6 +7,7 @@ import com.google.gson.stream.JsonWriter;
 import com.google.gson.stream.MalformedJsonException;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Limits;
+import io.claviger.internal.JsonPosition;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -18,8 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Converts JSON documents to values of an {@link Item}, and back. */
 public final class ItemJson {
@@ -32,9 +31,6 @@ public final class ItemJson {
     private static final int MAX_DIGITS = 38;
     private static final int LEAST_EXPONENT = -130;
     private static final int GREATEST_EXPONENT = 125;
-
-    /** The position of an error in gson's messages. The rest of such a message is about gson. */
-    private static final Pattern POSITION = Pattern.compile("line \\d+ column \\d+");
 
     /**
      * A document.
@@ -67,9 +63,8 @@ public final class ItemJson {
             }
             return new Document(value, json.exact);
         } catch (IOException | IllegalStateException malformed) {
-            Matcher position = POSITION.matcher(String.valueOf(malformed.getMessage()));
-            throw new IllegalArgumentException(
-                    "no valid JSON" + (position.find() ? " at " + position.group() : ""), malformed);
+
+            throw new IllegalArgumentException("no valid JSON" + JsonPosition.suffix(malformed), malformed);
         }
     }
 

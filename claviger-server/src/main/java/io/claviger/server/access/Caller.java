@@ -6,6 +6,8 @@ import io.claviger.engine.KeyFilter;
 import io.claviger.internal.ClientLabel;
 import io.claviger.internal.DerivedNames;
 import io.claviger.wire.HistoryEvent;
+import io.claviger.wire.ProtocolTexts;
+import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +30,7 @@ public final class Caller {
     private static final String OWNED = "@";
 
     /** Stands for the waits of a deadlock that a caller may not see. */
-    private static final Event.Wait HIDDEN = new Event.Wait("", "(hidden)");
+    private static final Event.Wait HIDDEN = new Event.Wait("", ProtocolTexts.HIDDEN_NAME);
 
     private static final Identity REMOVED =
             new Identity("removed", Identity.Credentials.NONE, List.of(), Identity.Limits.NONE);
@@ -191,13 +193,7 @@ public final class Caller {
 
     /** Returns a label with the identity in front, such as {@code billing: export.py on batch1}. */
     public String label(String label) {
-        return isNamed() ? ClientLabel.SERVER.cut(label.isEmpty() ? name : name + ": " + label) : label;
-    }
-
-    /** Returns the name in front of a {@link #label}. */
-    public static String nameIn(String label) {
-        int colon = label.indexOf(':');
-        return colon < 0 ? label : label.substring(0, colon);
+        return isNamed() ? ClientLabel.SERVER.cut(new IdentifiedLabel(name, label).text()) : label;
     }
 
     /**

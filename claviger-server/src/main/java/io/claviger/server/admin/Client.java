@@ -1,7 +1,7 @@
 package io.claviger.server.admin;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import io.claviger.wire.ProtocolTexts.AddressLabel;
+import io.claviger.wire.ProtocolTexts.ProcessLabel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,24 +21,21 @@ record Client(
         @Nullable String host,
         @Nullable String user,
         @Nullable Long pid) {
-    /** The default label of Claviger's own clients: {@code ada@db1 pid 4711 claviger run backup.sh}. */
-    private static final Pattern PROCESS =
-            Pattern.compile("(?:(\\S+)@)?(\\S+) pid (\\d{1,18}) (?:claviger run )?(.+)", Pattern.DOTALL);
-
-    /** The labels of clients of other protocols that have no name: {@code LDLM client 10.0.0.7:4711}. */
-    private static final Pattern ADDRESS =
-            Pattern.compile("((?:LDLM|LDLM REST|HTTP) client|)(?: at)? ?/?(\\[?[0-9a-f]*[.:][0-9a-f.:\\]]*)");
-
     static Client of(String label) {
-        Matcher process = PROCESS.matcher(label);
-        if (process.matches()) {
+        ProcessLabel process = ProcessLabel.parse(label).orElse(null);
+        if (process != null) {
             return new Client(
-                    label, null, process.group(4), process.group(2), process.group(1), Long.valueOf(process.group(3)));
+                    label,
+                    null,
+                    process.program(),
+                    process.host(),
+                    process.user().orElse(null),
+                    process.pid());
         }
-        Matcher address = ADDRESS.matcher(label);
-        if (address.matches()) {
-            String program = address.group(1).isEmpty() ? "text client" : address.group(1);
-            return new Client(label, null, program, address.group(2), null, null);
+        AddressLabel unnamed = AddressLabel.parse(label).orElse(null);
+        if (unnamed != null) {
+            String program = unnamed.kind().isEmpty() ? "text client" : unnamed.kind();
+            return new Client(label, null, program, unnamed.address(), null, null);
         }
         return new Client(label, null, label.isEmpty() ? "unnamed client" : label, null, null, null);
     }

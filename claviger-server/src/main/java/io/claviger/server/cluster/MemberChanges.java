@@ -4,11 +4,12 @@ import io.claviger.ServerAddress;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.raft.MemberChange;
-import io.claviger.server.cluster.raft.MemberChanger;
 import io.claviger.server.cluster.raft.RaftLog;
+import io.claviger.server.cluster.raft.UnfinishedChangeException;
 import io.claviger.server.cluster.survey.Card;
 import io.claviger.server.cluster.survey.Census;
 import io.claviger.server.cluster.survey.NodeSurvey;
+import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.Request.ManageNodes;
 import io.claviger.wire.Response;
 import java.io.IOException;
@@ -43,8 +44,23 @@ final class MemberChanges {
     private final NodeSurvey survey;
     private final Supplier<CompletionStage<?>> write;
 
-    /** A request that is being carried out. It ends with the problem, or with an empty text. */
-    private record Running(ManageNodes request, MemberChange change, CompletableFuture<String> result) {
+    /** What has become of a change. */
+    private enum Effect {
+        /** The change is made, or cannot be undone any more. */
+        IRREVERSIBLE,
+        /** The leader has changed, so the change may or may not have been made. */
+        UNKNOWN,
+        /** The members and the leader are as before. */
+        NONE
+    }
+
+    /** The end of a request. The problem is empty after a success. */
+    private record Result(Effect effect, String problem) {
+        static final Result DONE = new Result(Effect.IRREVERSIBLE, "");
+    }
+
+    /** A request that is being carried out. */
+    private record Running(ManageNodes request, MemberChange change, CompletableFuture<Result> result) {
         boolean isFor(ManageNodes other) {
             return request.node().equals(other.node()) && request.address().equals(other.address());
         }
@@ -83,19 +99,19 @@ final class MemberChanges {
         Running other = running.compareAndExchange(null, own);
         if (other != null) {
             return other.isFor(request)
-                    ? other.result.join()
+                    ? other.result.join().problem()
                     : "another change is under way: " + other.text() + ". Wait for it, or run: claviger cluster cancel";
         }
-        String problem = "the change has failed. Read the log of the leader";
+        Result result = new Result(Effect.NONE, "the change has failed. Read the log of the leader");
         try {
-            problem = carryOut(request, own.change);
+            result = carryOut(request, own.change);
         } catch (RuntimeException broken) {
             log.error("The members cannot be changed", broken);
         } finally {
             running.set(null);
-            own.result.complete(problem);
+            own.result.complete(result);
         }
-        return problem;
+        return result.problem();
     }
 
     private String cancel() {
@@ -104,14 +120,15 @@ final class MemberChanges {
             return "no change of members is under way";
         }
         current.change.stop("an administrator has cancelled the change");
-        String problem = current.result
+        Result result = current.result
                 .copy()
-                .completeOnTimeout("", CANCEL_SECONDS, TimeUnit.SECONDS)
+                .completeOnTimeout(Result.DONE, CANCEL_SECONDS, TimeUnit.SECONDS)
                 .join();
-        if (problem.isEmpty() || problem.equals(MemberChanger.UNCONFIRMED)) {
-            return "it is too late to cancel: " + current.text() + ". See claviger cluster status";
-        }
-        return problem.equals(MemberChanger.DEPOSED) ? problem : "";
+        return switch (result.effect()) {
+            case IRREVERSIBLE -> "it is too late to cancel: " + current.text() + ". See claviger cluster status";
+            case UNKNOWN -> result.problem();
+            case NONE -> "";
+        };
     }
 
     /** Returns the rows of {@code claviger cluster status}, with the progress of a node that is being added. */
@@ -121,8 +138,8 @@ final class MemberChanges {
         for (MemberChange.Joining each : current == null ? List.<MemberChange.Joining>of() : current.change.joining()) {
             Member node = each.node();
             if (entries.members().stream().noneMatch(member -> member.peer().equals(node.peer()))) {
-                Response.Node row =
-                        new Response.Node(node.node(), node.address().toString(), ManageNodes.JOINS + each.progress());
+                Response.Node row = new Response.Node(
+                        node.node(), node.address().toString(), ProtocolTexts.joiningState(each.progress()));
                 rows.removeIf(former -> former.name().equals(row.name()));
                 rows.add(row);
             }
@@ -131,7 +148,7 @@ final class MemberChanges {
         return rows;
     }
 
-    private String carryOut(ManageNodes request, MemberChange change) {
+    private Result carryOut(ManageNodes request, MemberChange change) {
         try {
             if (request.nextLeader().isPresent()) {
                 lead(request.nextLeader().get());
@@ -140,14 +157,21 @@ final class MemberChanges {
             } else {
                 letIn(request.node(), request.address(), change);
             }
-            return "";
+            return Result.DONE;
         } catch (IOException | IllegalArgumentException failed) {
             if (!change.joining().isEmpty()) {
                 // The client may be gone by now.
                 log.warn("Adding node {} has ended: {}", request.node(), failed.getMessage());
             }
-            return String.valueOf(failed.getMessage());
+            return new Result(effectOf(failed), String.valueOf(failed.getMessage()));
         }
+    }
+
+    private static Effect effectOf(Exception failed) {
+        if (failed instanceof UnfinishedChangeException unfinished) {
+            return unfinished.isInLog() ? Effect.IRREVERSIBLE : Effect.UNKNOWN;
+        }
+        return Effect.NONE;
     }
 
     /** A transfer interrupts the service even if it fails, so only a healthy node is tried. */
@@ -156,7 +180,7 @@ final class MemberChanges {
         Member next = members.stream()
                 .filter(member -> member.node().equals(node))
                 .findFirst()
-                .orElseThrow(() -> new IOException("there is no node '" + node + "'. The nodes are "
+                .orElseThrow(() -> new IOException(ProtocolTexts.unknownNode(node) + ". The nodes are "
                         + members.stream().map(Member::node).collect(Collectors.joining(", "))));
         if (next.peer().equals(entries.leader())) {
             return;
@@ -181,7 +205,7 @@ final class MemberChanges {
         List<Member> known = entries.members();
         List<Member> others = without(node, known);
         if (others.size() == known.size()) {
-            throw new IOException("there is no node '" + node + "'");
+            throw new IOException(ProtocolTexts.unknownNode(node));
         }
         if (others.size() < ClusterConfig.LEAST_NODES) {
             throw new IOException("a cluster needs " + ClusterConfig.LEAST_NODES + " nodes. Add another one first");
@@ -201,7 +225,7 @@ final class MemberChanges {
                     "node '" + node + "' leads the cluster"
                             + survey.fresh()
                                     .successor()
-                                    .map(next -> ManageNodes.LEAD_FIRST + next)
+                                    .map(ProtocolTexts::leadFirst)
                                     .orElse(
                                             ", and the other healthy nodes would be no majority. Nothing was changed. See claviger cluster status"));
         }
@@ -212,8 +236,8 @@ final class MemberChanges {
         List<Member> known = entries.members();
         List<Member> members = new ArrayList<>(without(node, known));
         if (members.size() == known.size() && address.isEmpty()) {
-            throw new IOException("there is no node '" + node + "'; to add a new one, run: claviger cluster add " + node
-                    + "=HOST:PORT");
+            throw new IOException(ProtocolTexts.unknownNode(node) + "; to add a new one, run: claviger cluster add "
+                    + node + "=HOST:PORT");
         }
         if (members.size() >= ClusterConfig.MOST_NODES) {
             throw new IOException("a cluster has " + ClusterConfig.MOST_NODES + " nodes at most. Remove one first");

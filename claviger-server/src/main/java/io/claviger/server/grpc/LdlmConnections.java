@@ -7,6 +7,7 @@ import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Network;
 import io.claviger.server.security.PasswordInterceptor;
 import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.wire.ProtocolTexts;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -100,8 +101,8 @@ final class LdlmConnections extends ServerTransportFilter implements ServerInter
     /** Describes the client by its numeric address, because a host name would need a DNS lookup. */
     private static String label(@Nullable SocketAddress remote) {
         if (remote instanceof InetSocketAddress internet && internet.getAddress() != null) {
-            return "LDLM client " + FrontAddress.text(internet);
+            return ProtocolTexts.ldlmLabel(FrontAddress.text(internet));
         }
-        return "LDLM client";
+        return ProtocolTexts.LDLM_CLIENT;
     }
 }

@@ -8,6 +8,8 @@ import io.claviger.server.metrics.LockMetrics;
 import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
+import io.claviger.wire.ProtocolTexts;
+import io.claviger.wire.ProtocolTexts.IdentifiedLabel;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -122,7 +124,9 @@ public final class History implements EngineObserver {
     /** A report of an identity counts only for its own grant, whose label begins with its name. */
     private @Nullable Integer takeExitStatus(EndedGrant grant) {
         Integer status = exitStatuses.remove(new Report(grant.key(), ""));
-        return status != null ? status : exitStatuses.remove(new Report(grant.key(), Caller.nameIn(grant.label())));
+        return status != null
+                ? status
+                : exitStatuses.remove(new Report(grant.key(), IdentifiedLabel.identityIn(grant.label())));
     }
 
     private static Kind kind(EndedGrant.Cause cause, boolean command) {
@@ -202,7 +206,7 @@ public final class History implements EngineObserver {
      * @param detail what happened to the node, and who did it
      */
     public void membersChanged(String node, String detail) {
-        add(event(Kind.ELECTED, node, HistoryEvent.MEMBERS_CHANGED + detail));
+        add(event(Kind.ELECTED, node, ProtocolTexts.membersChanged(detail)));
     }
 
     /**

@@ -6,6 +6,7 @@ import io.claviger.protocol.ldlm.Error;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.UnlockResponse;
 import io.claviger.server.access.Caller;
+import io.claviger.wire.ProtocolTexts;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -18,7 +19,6 @@ import org.slf4j.spi.LoggingEventBuilder;
  */
 final class SessionLog {
     private static final Logger log = LoggerFactory.getLogger(SessionLog.class);
-    private static final String CLIENT = "LDLM client ";
 
     private final String label;
     private final Caller caller;
@@ -108,7 +108,7 @@ final class SessionLog {
         if (!log.isEnabledForLevel(level)) {
             return event;
         }
-        String who = label.startsWith(CLIENT) ? label.substring(CLIENT.length()) : label;
+        String who = ProtocolTexts.addressInLdlmLabel(label).orElse(label);
         event = event.addKeyValue("session_id", SessionIds.text(session)).addKeyValue("remote_address", who);
         return caller.isNamed() ? event.addKeyValue("identity", caller.name()) : event;
     }

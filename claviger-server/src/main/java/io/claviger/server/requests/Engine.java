@@ -10,6 +10,7 @@ import io.claviger.server.gate.Gate;
 import io.claviger.server.gate.Need;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.Sequencer;
+import io.claviger.wire.ProtocolTexts;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -28,7 +29,7 @@ record Engine(Gate gate, Gate.Pass pass, Requester requester, MachineLoop loop) 
 
     /** Returns the command that opens a session. With an empty label, the session gets the default. */
     Command open(long session, SessionKind kind, long ttlNanos, OwnerKey secret, String label) {
-        String shown = label.isEmpty() ? "HTTP client at " + requester.ip() : label;
+        String shown = label.isEmpty() ? ProtocolTexts.httpLabel(requester.ip()) : label;
         return new Command.OpenSession(session, kind, ttlNanos, secret, shown, requester.network());
     }
 

@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.wire.ProtocolTexts;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -9,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class Refusals {
     /** The error for the clients of the text and the native protocol, without the end of the line. */
-    public static final String LINE = "err,too many connections";
+    public static final String LINE = ProtocolTexts.TOO_MANY_CONNECTIONS;
 
     /** The error for the clients of gRPC and HTTP. */
     public static final String MESSAGE =

@@ -12,6 +12,7 @@ import io.claviger.server.security.RelayedClients;
 import io.claviger.server.security.TlsEvents;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.Protocol;
+import io.claviger.wire.ProtocolTexts.PasswordRefusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -337,9 +338,9 @@ public final class NativeConnection extends ByteToMessageDecoder implements Outb
                         "{} password from {}",
                         missing ? "No" : "Wrong",
                         RelayedClients.describe(channel.remoteAddress()));
-                stream.finish(true, missing ? "a password is required" : "wrong password");
+                stream.finish(true, (missing ? PasswordRefusal.MISSING : PasswordRefusal.WRONG).text());
             }
-            case TOO_MANY -> stream.finish(false, "too many attempts with a wrong password; try again later");
+            case TOO_MANY -> stream.finish(false, PasswordRefusal.TOO_MANY_ATTEMPTS.text());
         }
     }
 

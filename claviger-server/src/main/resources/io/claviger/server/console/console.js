@@ -39,7 +39,7 @@ function SignIn() {
     event.preventDefault();
     signIn(event.currentTarget.elements.password.value);
   };
-  const wrong = !state.signIn.startsWith('Use');
+  const wrong = state.signInFailed;
   return html`<form class="center signin" onsubmit=${submit}><h1>Sign in to ${location.host}</h1>
     <label for="password">Password</label>
     <input class="field" id="password" type="password" autocomplete="current-password" aria-invalid=${wrong || undefined}

@@ -2,7 +2,7 @@
 import {Command, Lease, Table, Who, url, unlisted} from './parts.js';
 import {html, useEffect, useRef} from './preact.js';
 import {ask, began, lasting, load, now, state, update} from './state.js';
-import {command, count, details, many, person, plain, shown, stamp, whole} from './text.js';
+import {command, count, details, isHiddenWait, isLdlmClient, isRunCommand, many, person, plain, shown, stamp, whole} from './text.js';
 
 const UNUSUAL = 3;
 const SHOWN_GRANTS = 5;
@@ -10,7 +10,7 @@ const READERS = 2 ** 31 - 1;
 const isReadWrite = lock => lock.capacity === READERS;
 
 /** The server sends one wait without a client for the locks of a circle that the caller may not see. */
-const waitsFor = ({client, lock}) => !client.label && lock === '(hidden)' ? 'other clients wait for locks that you may not see'
+const waitsFor = ({client, lock}) => isHiddenWait(client, lock) ? 'other clients wait for locks that you may not see'
   : `${plain(client)} waits for ${lock}`;
 
 /** One sentence: who holds the lock, whether that is normal, and who waits. */
@@ -121,9 +121,9 @@ function close() {
 
 function consequences({claim, lock}) {
   const {client} = claim;
-  const told = client.program.startsWith('LDLM')
+  const told = isLdlmClient(client)
     ? `${client.program} cannot be told that it has lost the lock. It has it until it releases it.`
-    : client.label.includes(' claviger run ')
+    : isRunCommand(client)
     ? `${client.program} gets the signal TERM now, and KILL if it does not end in time. Its work may stay half done.`
     : `${client.program} is told at once that it has lost the lock. Its work may stay half done.`;
   const latest = claim.lease_left_seconds == null ? ', or when its session has ended.'

@@ -3,7 +3,7 @@ import {DiskChart} from './charts.js';
 import {Table, unlessReadsAll, url} from './parts.js';
 import {html} from './preact.js';
 import {lasting, now, state} from './state.js';
-import {count, many, shown, size, span, stamp, whole} from './text.js';
+import {count, many, outageParts, shown, size, span, stamp, whole} from './text.js';
 
 const CLIENTS = {text: 'Claviger, tcpnetlock', grpc: 'LDLM', http: 'Console, metrics, LDLM over REST'};
 const SURVIVAL = {
@@ -51,8 +51,8 @@ function Nodes({nodes}) {
 
 /** Takes the place of every view while this node has no leader. */
 export function Outage({outage: {message, nodes}}) {
-  const [title, ...reason] = message.split(': ');
-  return html`<div role="alert"><h1 class="lead bad">${capital(title)}</h1><p class="sub">${capital(reason.join(': '))}.</p>
+  const {title, explanation} = outageParts(message);
+  return html`<div role="alert"><h1 class="lead bad">${capital(title)}</h1><p class="sub">${capital(explanation)}.</p>
     ${nodes.length > 0 && html`<section><h2>Nodes</h2>
     <${Table} columns=${[['', '20%'], [''], ['w1', '30%']]} head=${[['', 'Node'], ['', 'State'], ['w1', 'Address']]}>
       <tbody>${nodes.map(node => html`<tr key=${node.name}><td>${node.name}</td><td title=${node.state}>${capital(node.state)}</td>

@@ -15,6 +15,7 @@ export const state = {
   lost: null,                    // since when there is no answer, and when the next try is
   outage: null,                  // why this node of a cluster has no leader, and the states of the nodes
   signIn: '',                    // the message above the password; empty if none is needed
+  signInFailed: false,           // whether that message is about a refused password
   me: null,                      // the caller with its roles; it has a name only if the server has an access file
   denied: '',                    // why the caller may not see this view
   rates: [],                     // the seconds of the charts
@@ -129,6 +130,7 @@ function refused({status, identities}) {
       'Wrong password. Use the one that claviger access add printed for your identity.']
     : ['Use the password of the server.', 'The password of the server has changed.',
       'Wrong password. The server reads it from the first line of its --password-file.'];
+  state.signInFailed = !first;
   state.signIn = first ? use : status === 429 ? 'Too many attempts. Try again in a minute.' : state.data || state.denied ? changed : wrong;
   sessionStorage.removeItem(PASSWORD);
   Object.assign(state, {me: null, server: null, data: null, dialog: null, denied: '', lost: null, rates: []});

@@ -68,3 +68,14 @@ export const details = event => [
   event.exit_status > 0 && 'exit status ' + event.exit_status,
   event.detail,
 ].filter(Boolean).join(', ');
+
+// ---------- The texts of the protocol (docs/protocol.md). The leader may be of another version, so they have no fields.
+
+export const isLdlmClient = client => client.program.startsWith('LDLM');
+export const isRunCommand = client => client.label.includes(' claviger run ');
+export const isHiddenWait = (client, lock) => !client.label && lock === '(hidden)';
+
+export function outageParts(message) {
+  const [title, ...rest] = message.split(': ');
+  return {title, explanation: rest.join(': ')};
+}

@@ -1,6 +1,7 @@
 package io.claviger.server.cluster.port;
 
 import io.claviger.ServerAddress;
+import io.claviger.internal.SystemError;
 import io.claviger.server.FrontAddress;
 import io.claviger.server.log.ExplainedException;
 import io.claviger.server.net.Transport;
@@ -233,8 +234,7 @@ final class NodeChannels {
         if (cause != null) {
             return reason(cause);
         }
-        // Netty's messages begin with the name of the system call.
-        return String.valueOf(failure.getMessage()).replaceFirst("^\\w+\\(.*\\) failed( with error\\(-\\d+\\))?: ", "");
+        return SystemError.wordsOfSocket(failure);
     }
 
     /** Closes a connection that has failed. */

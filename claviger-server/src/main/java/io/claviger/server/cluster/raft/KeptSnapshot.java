@@ -2,6 +2,7 @@ package io.claviger.server.cluster.raft;
 
 import com.alipay.sofa.jraft.entity.RaftOutter.SnapshotMeta;
 import io.claviger.engine.CorruptDataException;
+import io.claviger.internal.SystemError;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -85,9 +86,7 @@ final class KeptSnapshot {
         if (cause instanceof NoSuchFileException missing) {
             return new CorruptDataException(directory + " is damaged: " + missing.getFile() + " is missing");
         }
-        // Java has no other sign of EIO, nor of EBADMSG and EUCLEAN, with which ext4 and XFS report their own damage.
-        if (String.valueOf(cause.getMessage())
-                .matches("(?s).*(Input/output error|I/O error|Bad message|Structure needs cleaning)")) {
+        if (SystemError.of(cause) == SystemError.DAMAGED_STORAGE) {
             return new CorruptDataException(directory + " is damaged: " + cause);
         }
         throw cause;

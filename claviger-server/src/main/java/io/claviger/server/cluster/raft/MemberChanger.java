@@ -33,10 +33,9 @@ public final class MemberChanger {
     private static final long POLL_MILLIS = 100;
     private static final long WRITE_NANOS = 2_000_000_000L;
 
-    public static final String UNCONFIRMED =
-            "the change is in the log, but no majority has confirmed it yet. It continues"
-                    + " when the nodes and their disks work again. See claviger cluster status";
-    public static final String DEPOSED = "the leader has changed, so the change may or may not have been made."
+    static final String UNCONFIRMED = "the change is in the log, but no majority has confirmed it yet. It continues"
+            + " when the nodes and their disks work again. See claviger cluster status";
+    static final String DEPOSED = "the leader has changed, so the change may or may not have been made."
             + " See claviger cluster status, and repeat the command if needed";
 
     private final String self;
@@ -59,7 +58,8 @@ public final class MemberChanger {
      * Replaces the members. <b>Blocks</b> until the new members have the data, or the change is given up.
      *
      * @param former the members that the caller has seen
-     * @throws IOException with the reason, and with what has become of the change
+     * @throws UnfinishedChangeException if the change may still take effect
+     * @throws IOException with the reason, if the members are unchanged
      */
     public synchronized void replace(List<Member> former, List<Member> members, MemberChange watched)
             throws IOException {
@@ -79,7 +79,7 @@ public final class MemberChanger {
             // The administrator may stop another node next.
             awaitConfirmed(working -> added.stream().allMatch(working));
         } catch (IllegalStateException closing) {
-            throw new IOException(DEPOSED, closing);
+            throw UnfinishedChangeException.deposed(closing);
         } finally {
             running = null;
             list.update();
@@ -132,7 +132,7 @@ public final class MemberChanger {
             }
             // JRaft gives up if a new member is silent for one election timeout. A new leader is busy for a moment.
             if (status.getRaftError() != RaftError.ECATCHUP && status.getRaftError() != RaftError.EBUSY) {
-                throw new IOException(DEPOSED);
+                throw UnfinishedChangeException.deposed(null);
             }
             pause(POLL_MILLIS);
         }
@@ -157,7 +157,7 @@ public final class MemberChanger {
             long now = watched.nanoTime();
             if (added.keySet().stream().allMatch(list::contains)) {
                 if (now - caughtUpNanos > TimeUnit.SECONDS.toNanos(CatchUp.STALL_SECONDS)) {
-                    throw new IOException(UNCONFIRMED);
+                    throw UnfinishedChangeException.unconfirmed();
                 }
                 return;
             }
@@ -192,7 +192,7 @@ public final class MemberChanger {
             return future.isDone();
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
-            throw new IOException(DEPOSED, closing);
+            throw UnfinishedChangeException.deposed(closing);
         }
     }
 

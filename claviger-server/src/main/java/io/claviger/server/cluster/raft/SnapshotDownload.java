@@ -23,8 +23,6 @@ import org.slf4j.LoggerFactory;
  * and the leader tries again.
  */
 final class SnapshotDownload extends SnapshotCopier {
-    /** JRaft uses EIO for the disks of both nodes. This begins its message if the leader's has failed. */
-    private static final String UNREADABLE = "Fail to read";
 
     private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
@@ -103,15 +101,18 @@ final class SnapshotDownload extends SnapshotCopier {
 
     private void explain() {
         IOException own = draft.failure();
-        String message = Objects.requireNonNullElse(copier.getErrorMsg(), "a file cannot be created");
         if (own != null) {
             cannotStore(own.toString());
-        } else if (message.startsWith(UNREADABLE)) {
-            warn("The leader cannot read its snapshot, see its log. This node waits for another one");
-        } else if (copier.isOk() || copier.getRaftError() == RaftError.EIO) {
-            cannotStore(message);
-        } else if (copier.getRaftError() != RaftError.ECANCELED) {
-            warn("The download of the leader's snapshot was interrupted (" + message + "). It begins again");
+            return;
+        }
+        String message = Objects.requireNonNullElse(copier.getErrorMsg(), "a file cannot be created");
+        switch (DownloadFailure.of(copier)) {
+            case LEADER_DISK ->
+                warn("The leader cannot read its snapshot, see its log. This node waits for another one");
+            case OWN_DISK -> cannotStore(message);
+            case INTERRUPTED ->
+                warn("The download of the leader's snapshot was interrupted (" + message + "). It begins again");
+            case CANCELLED -> {}
         }
     }
 

@@ -4,6 +4,7 @@ import io.claviger.server.admin.ClusterControl;
 import io.claviger.server.admin.ClusterControl.Vitals;
 import io.claviger.server.cluster.port.Member;
 import io.claviger.server.cluster.raft.LogGauges;
+import io.claviger.wire.ProtocolTexts;
 import io.claviger.wire.Response;
 import java.util.Comparator;
 import java.util.List;
@@ -111,7 +112,7 @@ public final class Census {
             return Optional.of("snapshot damaged");
         }
         if (node.diskHangs()) {
-            return Optional.of(node.isDiskFull() ? "disk full" : "disk hangs");
+            return Optional.of(node.isDiskFull() ? ProtocolTexts.DISK_FULL : ProtocolTexts.DISK_HANGS);
         }
         return node.stored()
                 .filter(stored -> stored < standard.due && !own.leader().isEmpty())
@@ -120,10 +121,12 @@ public final class Census {
 
     private Optional<String> fault(Seen node) {
         if (node.isDiskFull()) {
-            return Optional.of("disk full");
+            return Optional.of(ProtocolTexts.DISK_FULL);
         }
         if (!state(node).hasLeader()) {
-            return state(node).isMember() && node.diskHangs() ? Optional.of("disk hangs") : Optional.empty();
+            return state(node).isMember() && node.diskHangs()
+                    ? Optional.of(ProtocolTexts.DISK_HANGS)
+                    : Optional.empty();
         }
         return stall(node).or(node::obstacle);
     }
@@ -136,10 +139,13 @@ public final class Census {
     String text(Seen node) {
         NodeState state = state(node);
         if (isFounding() && state != NodeState.SILENT && state != NodeState.IN_OTHER_CLUSTER) {
-            return "waits for the first start" + (node.isDiskFull() ? ", disk full" : "");
+            String waits = "waits for the first start";
+            return node.isDiskFull() ? ProtocolTexts.withFault(waits, ProtocolTexts.DISK_FULL) : waits;
         }
         if (node.link().isPresent() && answersLeader(node) && node.reply().isStillLinked()) {
-            return "follows, new connections fail: " + node.reply().silence();
+            return ProtocolTexts.withFault(
+                    ProtocolTexts.memberState(false),
+                    "new connections fail: " + node.reply().silence());
         }
         String text = switch (state) {
             case SILENT ->
@@ -151,9 +157,9 @@ public final class Census {
             case EMPTY -> "has no data. " + stepForEmpty(node);
             case HAS_OWN_DATA -> state.text() + ". Read its log";
             case WITHOUT_LEADER -> "has no leader";
-            case WITH_LEADER, WITHOUT_THIS_NODE -> leads(node) ? "leads" : "follows";
+            case WITH_LEADER, WITHOUT_THIS_NODE -> ProtocolTexts.memberState(leads(node));
         };
-        return text + fault(node).map(fault -> ", " + fault).orElse("");
+        return fault(node).map(fault -> ProtocolTexts.withFault(text, fault)).orElse(text);
     }
 
     private String stepForEmpty(Seen node) {
@@ -244,7 +250,7 @@ public final class Census {
         return new Response.Node(
                 node.name(),
                 node.address().toString(),
-                text(node) + (differs ? ", state differs" : ""),
+                differs ? ProtocolTexts.withFault(text(node), ProtocolTexts.STATE_DIFFERS) : text(node),
                 vitals.map(Vitals::version).orElse(""),
                 vitals.map(Vitals::commit).orElse(""),
                 differs,

@@ -1,6 +1,7 @@
 package io.claviger.server.cluster.survey;
 
 import io.claviger.server.cluster.port.Member;
+import io.claviger.wire.ProtocolTexts;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -23,11 +24,12 @@ final class OutageText {
     String line() {
         String self = "node " + own.card().node();
         if (census.isFounding()) {
-            return "no majority yet: " + self + " waits for the first start of the cluster. " + obstacle();
+            return ProtocolTexts.outage(
+                    "no majority yet", self + " waits for the first start of the cluster. " + obstacle());
         }
         Optional<String> leader = leader().filter(other -> !own.leads());
         if (leader.isPresent()) {
-            return "no leader: " + self + apartFrom(leader.get());
+            return ProtocolTexts.outage("no leader", self + apartFrom(leader.get()));
         }
         int size = census.nodes().size();
         int needed = Census.majorityOf(size);
@@ -39,11 +41,13 @@ final class OutageText {
                 .flatMap(Optional::stream)
                 .collect(Collectors.joining(" and "));
         if (census.members().count() < needed) {
-            return "no majority: " + self + " has no leader because " + missing + ". " + needed + " of " + size
-                    + " nodes are needed";
+            return ProtocolTexts.outage(
+                    "no majority",
+                    self + " has no leader because " + missing + ". " + needed + " of " + size + " nodes are needed");
         }
-        return "no leader yet: " + self + " waits for an election" + (missing.isEmpty() ? "" : " while " + missing)
-                + ". " + disks();
+        return ProtocolTexts.outage(
+                "no leader yet",
+                self + " waits for an election" + (missing.isEmpty() ? "" : " while " + missing) + ". " + disks());
     }
 
     private String disks() {

@@ -11,6 +11,7 @@ import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
 import io.claviger.server.security.Network;
 import io.claviger.server.sequencer.MachineLoop;
+import io.claviger.wire.ProtocolTexts;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -124,7 +125,7 @@ public final class RestSessions {
         random.nextBytes(id);
         String address = Network.of(new InetSocketAddress(ip, 0));
         // There is no connection to close: if the outcome of a request is unknown, the method ask ends the session.
-        LdlmSession session = ldlm.newSession(caller, "LDLM REST client at " + ip, address, () -> {});
+        LdlmSession session = ldlm.newSession(caller, ProtocolTexts.ldlmRestLabel(ip), address, () -> {});
         RestSession opened =
                 new RestSession(HexFormat.of().formatHex(id), caller, session, idleNanos, System.nanoTime());
         synchronized (open) {

@@ -4,6 +4,7 @@ import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.RecordRequests;
 import io.claviger.server.requests.RecordWrite;
 import io.claviger.server.requests.Requester;
+import io.claviger.wire.ProtocolTexts;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -28,9 +29,8 @@ record ConditionalWrite(
 
     private CompletableFuture<Outcome> attempt(int number, long version) {
         if (number > MAX_ATTEMPTS) {
-            throw Problem.OVERLOADED.because(
-                    "other writes keep changing the record. Nothing was changed. Repeat the call,"
-                            + " with a new Idempotency-Key if it has one");
+            throw Problem.OVERLOADED.because("other writes keep changing the record. " + ProtocolTexts.NOTHING_CHANGED
+                    + ". Repeat the call," + " with a new Idempotency-Key if it has one");
         }
         RecordWrite exact = new RecordWrite(write.key(), write.value(), write.ttlNanos(), version, write.guard());
         // No key of a client has a line end.

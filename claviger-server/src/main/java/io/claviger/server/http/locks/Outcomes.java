@@ -10,6 +10,7 @@ import io.claviger.engine.Rejection;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.requests.Outcome;
 import io.claviger.spi.Refusals;
+import io.claviger.wire.ProtocolTexts;
 import io.javalin.http.Context;
 import java.math.BigDecimal;
 import java.util.List;
@@ -116,8 +117,8 @@ final class Outcomes {
     private static Answer mismatch(long version) {
         JsonObject body = Problem.VERSION_MISMATCH.body(
                 version == Command.ABSENT
-                        ? "the record does not exist. Nothing was changed"
-                        : "the record has the version " + version + ". Nothing was changed");
+                        ? "the record does not exist. " + ProtocolTexts.NOTHING_CHANGED
+                        : "the record has the version " + version + ". " + ProtocolTexts.NOTHING_CHANGED);
         body.addProperty("version", version);
         return Problem.VERSION_MISMATCH.answer(body);
     }
@@ -170,7 +171,7 @@ final class Outcomes {
                         "the lock is in use with another capacity or mode. All requests for a name must agree on it");
             case NOT_HOLDING ->
                 Problem.NOT_HOLDING.answer(
-                        "the lock in Claviger-Fence is not held with this token. Nothing was changed");
+                        "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);
             case NO_STORAGE -> Problem.DISK_FULL.answer(Refusals.describe(reason));
             case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(Refusals.describe(reason));
             case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(Refusals.describe(reason));

@@ -16,6 +16,7 @@ import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.RecordRequests;
 import io.claviger.server.requests.RecordWrite;
 import io.claviger.server.requests.Requester;
+import io.claviger.wire.ProtocolTexts;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.util.ArrayList;
@@ -122,7 +123,7 @@ final class RecordApi {
                     header.getName(),
                     "a write does not support the header " + header.getName() + ". It takes "
                             + String.join(", ", WRITE_HEADERS) + ", the parameter ttl, and the whole value as it is."
-                            + " Nothing was changed");
+                            + " " + ProtocolTexts.NOTHING_CHANGED);
         }
     }
 

@@ -1,11 +1,11 @@
 package io.claviger.server.http.route;
 
+import io.claviger.internal.JsonPosition;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The strict rules for the text and the numbers of a JSON body, which all APIs share. */
@@ -18,9 +18,6 @@ public final class JsonSyntax {
      * number.
      */
     private static final int MAX_NUMBER_LENGTH = 64;
-
-    /** The position of an error in gson's messages. The rest of such a message is about gson and not for the client. */
-    private static final Pattern PLACE = Pattern.compile("at line \\d+ column \\d+");
 
     private JsonSyntax() {}
 
@@ -50,7 +47,7 @@ public final class JsonSyntax {
 
     /** Returns the message for a client whose body gson has refused. */
     public static String describe(Exception broken) {
-        Matcher place = PLACE.matcher(String.valueOf(broken.getMessage()));
-        return "the body is not valid JSON" + (place.find() ? " " + place.group() : "");
+
+        return "the body is not valid JSON" + JsonPosition.suffix(broken);
     }
 }

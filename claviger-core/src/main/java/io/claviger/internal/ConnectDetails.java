@@ -1,0 +1,28 @@
+package io.claviger.internal;
+
+import java.io.Serializable;
+
+/**
+ * The facts about a failed connection that go with its {@link ConnectFailure}.
+ *
+ * @param wrongPassword whether a server has got a password, and refused it. False if the password is missing
+ * @param pause why and how long the database grants nothing, without its name; empty unless the reason is
+ *     {@link ConnectFailure#PAUSED}
+ */
+public record ConnectDetails(boolean wrongPassword, String pause) implements Serializable {
+    /** The details of most failures. */
+    public static final ConnectDetails NONE = new ConnectDetails(false, "");
+
+    /** The details of a refused password. */
+    public static final ConnectDetails WRONG_PASSWORD = new ConnectDetails(true, "");
+
+    /** Returns the details of an exception from opening a client or an administrator's connection. */
+    public static ConnectDetails of(Throwable failure) {
+        return Reasons.find(failure, ConnectDetails.class).orElse(NONE);
+    }
+
+    /** Returns the details of this failure together with that of another server. */
+    public ConnectDetails and(ConnectDetails other) {
+        return new ConnectDetails(wrongPassword || other.wrongPassword, pause.isEmpty() ? other.pause : pause);
+    }
+}

@@ -1,0 +1,20 @@
+package io.claviger.internal;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds the position of a syntax error in an exception of gson, which has it only in its message. */
+public final class JsonPosition {
+    private static final Pattern POSITION = Pattern.compile("line \\d+ column \\d+");
+
+    private JsonPosition() {}
+
+    /**
+     * Returns the end of a sentence, such as {@code " at line 1 column 7"}; empty if the position is unknown. The rest of
+     * gson's message is about gson, and does not help users.
+     */
+    public static String suffix(Exception malformed) {
+        Matcher position = POSITION.matcher(String.valueOf(malformed.getMessage()));
+        return position.find() ? " at " + position.group() : "";
+    }
+}
