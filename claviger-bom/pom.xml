@@ -207,29 +207,16 @@
                 <include>io/claviger/tls/BadSecurityFileException.java</include>
               </sourceFileIncludes>
               <sourceFileExcludes>
-                <exclude>io/claviger/once/JobGauges.java</exclude>
                 <exclude>io/claviger/once/JobHistory.java</exclude>
-                <exclude>io/claviger/once/JobMetric.java</exclude>
                 <exclude>io/claviger/once/JobStart.java</exclude>
                 <exclude>io/claviger/once/JobSurvey.java</exclude>
                 <exclude>io/claviger/once/Outage.java</exclude>
                 <exclude>io/claviger/once/RunRecord.java</exclude>
                 <exclude>io/claviger/once/Timetable.java</exclude>
-                <exclude>io/claviger/spi/AddressOptions.java</exclude>
-                <exclude>io/claviger/spi/Callbacks.java</exclude>
-                <exclude>io/claviger/spi/CallerDriven.java</exclude>
-                <exclude>io/claviger/spi/GrantFuture.java</exclude>
-                <exclude>io/claviger/spi/HandOffText.java</exclude>
-                <exclude>io/claviger/spi/LimitedLease.java</exclude>
-                <exclude>io/claviger/spi/LockedRun.java</exclude>
-                <exclude>io/claviger/spi/LossListeners.java</exclude>
-                <exclude>io/claviger/spi/Refusals.java</exclude>
-                <exclude>io/claviger/spi/SendTime.java</exclude>
                 <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>
                 <exclude>io/claviger/client/CommandExit.java</exclude>
                 <exclude>io/claviger/client/Connector.java</exclude>
                 <exclude>io/claviger/client/ConnectorClients.java</exclude>
-                <exclude>io/claviger/client/PasswordFile.java</exclude>
                 <exclude>io/claviger/postgresql/PostgresBackendProvider.java</exclude>
                 <exclude>io/claviger/postgresql/HostAddressFactory.java</exclude>
                 <exclude>io/claviger/postgresql/LibpqSslFactory.java</exclude>

@@ -1,8 +1,8 @@
 package io.claviger;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Limits;
 import io.claviger.kv.KeyValueStore;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import java.util.List;
 import java.util.Set;
@@ -42,7 +42,7 @@ final class BackendClient implements LockClient {
 
     @Override
     public Lease adopt(String text) {
-        return Callbacks.join(backend.adopt(text));
+        return UserCallbacks.join(backend.adopt(text));
     }
 
     @Override
@@ -57,7 +57,7 @@ final class BackendClient implements LockClient {
 
     @Override
     public List<Holder> holders(String name) {
-        return Callbacks.join(backend.holders(checked(name)));
+        return UserCallbacks.join(backend.holders(checked(name)));
     }
 
     @Override
@@ -68,9 +68,9 @@ final class BackendClient implements LockClient {
     /** Returns a copy of a future whose dependent stages run on the executor, so that they may block. */
     static <T> CompletableFuture<T> onExecutor(Executor executor, CompletableFuture<T> source) {
         CompletableFuture<T> told = new CompletableFuture<>();
-        Callbacks.whenDone(executor, source, (value, failure) -> {
+        UserCallbacks.whenDone(executor, source, (value, failure) -> {
             if (failure != null) {
-                told.completeExceptionally(Callbacks.cause(failure));
+                told.completeExceptionally(UserCallbacks.cause(failure));
             } else {
                 told.complete(value);
             }

@@ -1,5 +1,7 @@
 package io.claviger;
 
+import io.claviger.backend.TimeLimitedLease;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Limits;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -9,10 +11,8 @@ import io.claviger.kv.PutOptions;
 import io.claviger.kv.ReadConsistency;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
-import io.claviger.spi.LimitedLease;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.PutRequest;
 import io.claviger.spi.WatchRequest;
@@ -50,7 +50,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public Entry put(String key, Value value, PutOptions options) {
-        return written(Callbacks.join(backend.put(put(key, value, OptionalLong.empty(), options))));
+        return written(UserCallbacks.join(backend.put(put(key, value, OptionalLong.empty(), options))));
     }
 
     @Override
@@ -61,7 +61,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public Optional<Entry> atomicPut(String key, Value value, long expectedVersion, PutOptions options) {
-        return Callbacks.join(backend.put(put(key, value, version(expectedVersion, ABSENT), options)));
+        return UserCallbacks.join(backend.put(put(key, value, version(expectedVersion, ABSENT), options)));
     }
 
     @Override
@@ -72,7 +72,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public boolean delete(String key) {
-        return Callbacks.join(backend.delete(new DeleteRequest(key(key), OptionalLong.empty(), guard)));
+        return UserCallbacks.join(backend.delete(new DeleteRequest(key(key), OptionalLong.empty(), guard)));
     }
 
     @Override
@@ -82,7 +82,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public boolean atomicDelete(String key, long expectedVersion) {
-        return Callbacks.join(backend.delete(new DeleteRequest(key(key), version(expectedVersion, 1), guard)));
+        return UserCallbacks.join(backend.delete(new DeleteRequest(key(key), version(expectedVersion, 1), guard)));
     }
 
     @Override
@@ -107,7 +107,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public Optional<Entry> get(String key, ReadConsistency consistency) {
-        return Callbacks.join(backend.get(key(key), consistency));
+        return UserCallbacks.join(backend.get(key(key), consistency));
     }
 
     @Override
@@ -117,7 +117,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public boolean exists(String key, ReadConsistency consistency) {
-        return Callbacks.join(backend.exists(key(key), consistency));
+        return UserCallbacks.join(backend.exists(key(key), consistency));
     }
 
     @Override
@@ -127,7 +127,7 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public Page list(String prefix, ListOptions options) {
-        return Callbacks.join(backend.list(prefix(prefix), checked(options)));
+        return UserCallbacks.join(backend.list(prefix(prefix), checked(options)));
     }
 
     @Override
@@ -164,7 +164,7 @@ final class BackendKeyValues implements KeyValueStore {
      */
     private void readOn(
             String prefix, ListOptions options, Consumer<? super Entry> action, CompletableFuture<Void> end) {
-        Callbacks.whenDone(executor, backend.list(prefix, options), (page, failure) -> {
+        UserCallbacks.whenDone(executor, backend.list(prefix, options), (page, failure) -> {
             if (failure != null) {
                 end.completeExceptionally(failure);
                 return;
@@ -191,8 +191,8 @@ final class BackendKeyValues implements KeyValueStore {
     public KeyValueStore ifHolding(Lease lease) {
         return new BackendKeyValues(
                 client,
-                Optional.of(
-                        new WriteGuard.OfLease(ReportingLease.unwrap(LimitedLease.unwrap(PoolLease.unwrap(lease))))));
+                Optional.of(new WriteGuard.OfLease(
+                        ReportingLease.unwrap(TimeLimitedLease.unwrap(PoolLease.unwrap(lease))))));
     }
 
     @Override

@@ -1,10 +1,11 @@
 package io.claviger;
 
-import io.claviger.internal.LockPart;
+import io.claviger.backend.GrantFuture;
+import io.claviger.backend.TimeLimitedLease;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockNamespace;
+import io.claviger.internal.holds.LockTarget;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.GrantFuture;
-import io.claviger.spi.LimitedLease;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -48,7 +49,9 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
     @Override
     public ReentrantDistributedLock asReentrantLock() {
         return new ReentrantDistributedLock(
-                this, new LockPart(ReportingBackend.unwrap(backend), name(), permits, capacity, options));
+                this,
+                this::acquireUninterruptibly,
+                new LockTarget(LockNamespace.of(ReportingBackend.unwrap(backend)), name(), permits, capacity, options));
     }
 
     @Override
@@ -59,7 +62,7 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
     @Override
     Lease forCaller(Lease granted) {
         return options.atMost().isPresent()
-                ? LimitedLease.of(backend, granted, options.atMost().get())
+                ? TimeLimitedLease.of(backend, granted, options.atMost().get())
                 : granted;
     }
 
@@ -69,9 +72,9 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
      */
     static CompletableFuture<Lease> onExecutor(Executor executor, CompletableFuture<Lease> source) {
         GrantFuture<Lease> target = GrantFuture.withdrawnBy(() -> {});
-        Callbacks.whenDone(executor, source, (lease, failure) -> {
+        UserCallbacks.whenDone(executor, source, (lease, failure) -> {
             if (failure != null) {
-                target.completeExceptionally(Callbacks.cause(failure));
+                target.completeExceptionally(UserCallbacks.cause(failure));
             } else if (!target.deliver(lease)) {
                 lease.close();
             }

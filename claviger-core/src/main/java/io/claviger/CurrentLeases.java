@@ -1,7 +1,7 @@
 package io.claviger;
 
-import io.claviger.internal.ThreadHold;
-import io.claviger.internal.ThreadHolds;
+import io.claviger.internal.holds.ThreadHold;
+import io.claviger.internal.holds.ThreadHolds;
 import java.util.List;
 import java.util.Optional;
 

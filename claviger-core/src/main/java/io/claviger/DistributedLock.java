@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.internal.LockPart;
+import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -96,6 +96,6 @@ public interface DistributedLock {
      * return the view of the lock behind it: it then counts as that lock for all nested calls.
      */
     default ReentrantDistributedLock asReentrantLock() {
-        return new ReentrantDistributedLock(this, new LockPart(this, name(), 1, 1, LockOptions.DEFAULT));
+        return new ReentrantDistributedLock(this, () -> UserCallbacks.join(acquireAsync()));
     }
 }

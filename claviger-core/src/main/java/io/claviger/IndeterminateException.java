@@ -1,10 +1,8 @@
 package io.claviger;
 
-import io.claviger.kv.KeyValueStore;
-
 /**
  * No response came, so the operation may or may not have taken effect. A lock that was granted without a response ends
- * with the client's session or with its lease. A record that was written to a {@link KeyValueStore} stays.
+ * with the client's session or with its lease. A record that was written to a {@code KeyValueStore} stays.
  */
 public final class IndeterminateException extends ClavigerException {
     private static final long serialVersionUID = 1L;

@@ -1,13 +1,11 @@
 package io.claviger;
 
-import io.claviger.election.LeaderElection;
-import io.claviger.internal.ThreadHolds;
+import io.claviger.internal.holds.LockedTaskRunner;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import io.claviger.spi.LockBackend;
-import io.claviger.spi.LockedRun;
 import io.claviger.spi.WatchRequest;
 import io.claviger.watch.FeedWatch;
 import java.time.Duration;
@@ -194,7 +192,7 @@ public interface LockClient extends AutoCloseable {
     default <E extends Exception> void runLocked(DistributedLock lock, LockedTask<E> task)
             throws InterruptedException, E {
         try (Lease lease = lock.acquire()) {
-            LockedRun.run(lease, ThreadHolds.holding(lock, task));
+            LockedTaskRunner.run(lease, LockedTaskRunner.asHolder(lock, task));
         }
     }
 
@@ -211,7 +209,7 @@ public interface LockClient extends AutoCloseable {
     default <T, E extends Exception> T callLocked(DistributedLock lock, LockedCall<T, E> task)
             throws InterruptedException, E {
         try (Lease lease = lock.acquire()) {
-            return LockedRun.call(lease, held -> ThreadHolds.call(lock, held, task));
+            return LockedTaskRunner.call(lease, held -> LockedTaskRunner.callAsHolder(lock, held, task));
         }
     }
 
@@ -224,7 +222,7 @@ public interface LockClient extends AutoCloseable {
      * @throws E the exception of the task
      */
     default <E extends Exception> boolean tryRunLocked(DistributedLock lock, LockedTask<E> task) throws E {
-        return LockedRun.runIfGranted(lock.tryAcquire(), ThreadHolds.holding(lock, task));
+        return LockedTaskRunner.runIfGranted(lock.tryAcquire(), LockedTaskRunner.asHolder(lock, task));
     }
 
     /**
@@ -235,7 +233,7 @@ public interface LockClient extends AutoCloseable {
      */
     default <E extends Exception> boolean tryRunLocked(DistributedLock lock, Duration wait, LockedTask<E> task)
             throws InterruptedException, E {
-        return LockedRun.runIfGranted(lock.acquire(wait), ThreadHolds.holding(lock, task));
+        return LockedTaskRunner.runIfGranted(lock.acquire(wait), LockedTaskRunner.asHolder(lock, task));
     }
 
     /**
@@ -287,7 +285,7 @@ public interface LockClient extends AutoCloseable {
     /** Returns the features that this client's backend supports. */
     Set<Capability> capabilities();
 
-    /** Returns the backend of this client, for classes that extend a client, such as {@link LeaderElection}. */
+    /** Returns the backend of this client, for classes that extend a client, such as {@link io.claviger.election.LeaderElection}. */
     LockBackend backend();
 
     /**

@@ -1,7 +1,7 @@
 package io.claviger;
 
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.GrantFuture;
+import io.claviger.backend.GrantFuture;
+import io.claviger.backend.UserCallbacks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -116,7 +116,7 @@ final class MultiAcquisition {
     }
 
     private static Throwable cause(@Nullable Throwable failure) {
-        Throwable known = failure == null ? null : Callbacks.cause(failure);
+        Throwable known = failure == null ? null : UserCallbacks.cause(failure);
         return known == null ? new IllegalStateException("neither a lease nor a failure") : known;
     }
 }

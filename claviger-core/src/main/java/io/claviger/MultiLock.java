@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.internal.ThreadHolds;
+import io.claviger.internal.holds.LockTargets;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ public final class MultiLock {
      * @throws IllegalStateException if this thread would wait for itself; see {@link DistributedLock#acquire()}
      */
     public MultiLease acquire() throws InterruptedException {
-        locks.forEach(ThreadHolds::checkWait);
+        locks.forEach(LockTargets::checkWait);
         List<Lease> held = new ArrayList<>();
         try {
             for (DistributedLock lock : locks) {

@@ -2,7 +2,7 @@ package io.claviger;
 
 import io.claviger.engine.Limits;
 import io.claviger.internal.DerivedNames;
-import io.claviger.internal.LockPart;
+import io.claviger.internal.holds.LockTargets;
 import io.claviger.kv.KeyValueStore;
 import java.time.Duration;
 import java.util.Collection;
@@ -66,9 +66,10 @@ public final class Pool {
 
             @Override
             public ReentrantDistributedLock asReentrantLock() {
-                return LockPart.of(client.semaphore(name, items().size(), options))
-                        .map(permit -> new ReentrantDistributedLock(this, permit.inPool(this)))
-                        .orElseGet(super::asReentrantLock);
+                return LockTargets.of(client.semaphore(name, items().size(), options))
+                        .map(permit -> permit.inPool(new ReentrantDistributedLock.SingleLock(this)))
+                        .map(item -> new ReentrantDistributedLock(this, this::acquireUninterruptibly, item))
+                        .orElseGet(() -> new ReentrantDistributedLock(this, this::acquireUninterruptibly));
             }
         };
     }

@@ -1,10 +1,10 @@
 package io.claviger;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.Denial;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.Reasons;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.List;
@@ -60,20 +60,20 @@ final class PoolAcquisition {
         checked.whenComplete((agreed, failure) -> {
             // The refusal of the permit names the missing role better than that of the record.
             if (failure != null
-                    && Callbacks.cause(failure) instanceof RejectedException
+                    && UserCallbacks.cause(failure) instanceof RejectedException
                     && !Reasons.has(failure, Denial.ROLE)
                     && asked.cancel(true)) {
-                result.completeExceptionally(Callbacks.cause(failure));
+                result.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
         asked.whenComplete((permit, failure) -> {
             if (failure == null) {
                 permit.ifPresentOrElse(this::admitted, () -> then(checked, () -> result.complete(Optional.empty())));
-            } else if (Callbacks.cause(failure) instanceof RejectedException refusal
+            } else if (UserCallbacks.cause(failure) instanceof RejectedException refusal
                     && !Reasons.has(refusal, Denial.ROLE)) {
                 then(checked, () -> result.completeExceptionally(explained(refusal)));
             } else if (!asked.isCancelled()) {
-                result.completeExceptionally(Callbacks.cause(failure));
+                result.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
         return result;
@@ -84,7 +84,7 @@ final class PoolAcquisition {
             if (failure == null) {
                 next.run();
             } else {
-                result.completeExceptionally(Callbacks.cause(failure));
+                result.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
     }
@@ -170,7 +170,7 @@ final class PoolAcquisition {
     private <T> void on(Lease permit, CompletableFuture<T> step, Consumer<T> next) {
         step.thenAccept(next).whenComplete((done, failure) -> {
             if (failure != null) {
-                fail(permit, Callbacks.cause(failure));
+                fail(permit, UserCallbacks.cause(failure));
             }
         });
     }

@@ -1,9 +1,9 @@
 package io.claviger;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LossListeners;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.LockBackend;
-import io.claviger.spi.LockedRun;
-import io.claviger.spi.LossListeners;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -96,7 +96,7 @@ public final class PoolLease implements Lease {
 
     @Override
     public void checkpoint() {
-        LockedRun.throwIfLost(permit);
+        LeaseLoss.throwIfLost(permit);
         ofItem.checkpoint();
     }
 
@@ -151,7 +151,7 @@ public final class PoolLease implements Lease {
                     if (ofFirst == null && ofSecond == null) {
                         done.complete(null);
                     } else {
-                        done.completeExceptionally(Callbacks.cause(ofFirst == null ? ofSecond : ofFirst));
+                        done.completeExceptionally(UserCallbacks.cause(ofFirst == null ? ofSecond : ofFirst));
                     }
                 }));
         return done;

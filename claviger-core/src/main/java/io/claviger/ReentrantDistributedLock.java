@@ -1,17 +1,20 @@
 package io.claviger;
 
-import io.claviger.internal.LockPart;
-import io.claviger.internal.SharedLease;
-import io.claviger.internal.ThreadHold;
-import io.claviger.internal.ThreadHolds;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.internal.holds.LockNamespace;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.ReentrantView;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHold;
+import io.claviger.internal.holds.ThreadHolds;
+import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
 
 /**
  * A {@link DistributedLock} as a {@link Lock} that belongs to a thread, like {@code ReentrantLock} (SPEC R1 to R3). The
@@ -38,18 +41,22 @@ import java.util.concurrent.locks.Lock;
  * <p>After a loss, each further {@code lock()} of the thread and its last {@code unlock()} throw a
  * {@link LeaseLostException}. The lease is one of the thread's {@link CurrentLeases}. Thread-safe.
  */
-public final class ReentrantDistributedLock implements Lock {
-    static {
-        LockPart.readViewsWith(view -> view.part);
+public final class ReentrantDistributedLock extends ReentrantView implements Lock {
+    /** The namespace of one lock, whose grants serve no other. */
+    record SingleLock(DistributedLock lock) implements LockNamespace {
+        @Override
+        public TimeSource time() {
+            throw new IllegalStateException("the options of " + lock + " are unknown, so its leases cannot be manual");
+        }
     }
 
     /** A {@code lock()} that is not unlocked yet. It has one share of the lease. */
     private static final class Entry extends ThreadHold {
         private final SharedLease shared;
-        private final LockPart wanted;
+        private final LockTarget wanted;
         private final boolean expires;
 
-        Entry(SharedLease shared, LockPart wanted, boolean expires) {
+        Entry(SharedLease shared, LockTarget wanted, boolean expires) {
             super(shared);
             this.shared = shared;
             this.wanted = wanted;
@@ -87,21 +94,29 @@ public final class ReentrantDistributedLock implements Lock {
     }
 
     private final DistributedLock lock;
-    private final LockPart part;
+    private final Supplier<Lease> acquireUninterruptibly;
+    private final LockTarget part;
 
-    ReentrantDistributedLock(DistributedLock lock, LockPart part) {
+    ReentrantDistributedLock(DistributedLock lock, Supplier<Lease> acquireUninterruptibly, LockTarget part) {
+        super(part);
         this.lock = lock;
+        this.acquireUninterruptibly = acquireUninterruptibly;
         this.part = part;
+    }
+
+    /** Creates the view of a lock that hides its backend. It counts as a mutex of its own. */
+    ReentrantDistributedLock(DistributedLock lock, Supplier<Lease> acquireUninterruptibly) {
+        this(
+                lock,
+                acquireUninterruptibly,
+                new LockTarget(new SingleLock(lock), lock.name(), 1, 1, LockOptions.DEFAULT));
     }
 
     @Override
     public void lock() {
         if (!reenter()) {
             // The contract of Lock.lock(): an interrupt neither ends the wait nor loses the place in the queue.
-            enter(
-                    lock instanceof RequestedLock own
-                            ? own.acquireUninterruptibly()
-                            : Callbacks.join(lock.acquireAsync()));
+            enter(acquireUninterruptibly.get());
         }
     }
 
@@ -140,7 +155,7 @@ public final class ReentrantDistributedLock implements Lock {
         if (entry.end()) {
             entry.lease().release();
         } else if (!entry.lease().isValid() && entriesOfLock().isEmpty()) {
-            LockedRun.throwIfLost(entry.lease());
+            LeaseLoss.throwIfLost(entry.lease());
         }
     }
 

@@ -1,8 +1,8 @@
 package io.claviger;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
@@ -37,19 +37,19 @@ final class ReportingBackend implements LockBackend {
         try {
             asked = backend.acquire(request);
         } catch (RuntimeException refused) {
-            Callbacks.runHere(() -> use.failed(refused));
+            UserCallbacks.runHere(() -> use.failed(refused));
             throw refused;
         }
         // A future of the same class: a thread that waits for a response of a server also reads it.
         CompletableFuture<Optional<Lease>> outcome = asked.newIncompleteFuture();
         asked.whenComplete((lease, failure) -> {
             if (failure != null) {
-                Callbacks.runHere(() -> use.failed(Callbacks.cause(failure)));
+                UserCallbacks.runHere(() -> use.failed(UserCallbacks.cause(failure)));
                 outcome.completeExceptionally(failure);
             } else {
                 Optional<Lease> reporting = lease.map(granted -> ReportingLease.of(granted, use));
                 if (lease.isEmpty()) {
-                    Callbacks.runHere(use::notGranted);
+                    UserCallbacks.runHere(use::notGranted);
                 }
                 if (!outcome.complete(reporting)) {
                     // The caller cancelled the request while the grant was on its way (S9).

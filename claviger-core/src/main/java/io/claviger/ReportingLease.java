@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +20,7 @@ final class ReportingLease implements Lease {
 
     static Lease of(Lease granted, LockListener.Use use) {
         ReportingLease lease = new ReportingLease(granted, use);
-        Callbacks.runHere(() -> use.granted(lease));
+        UserCallbacks.runHere(() -> use.granted(lease));
         granted.onLost(lease::lost);
         return lease;
     }
@@ -32,7 +32,7 @@ final class ReportingLease implements Lease {
 
     private void lost(LossReason reason) {
         if (ended.compareAndSet(false, true)) {
-            Callbacks.runHere(() -> use.lost(reason));
+            UserCallbacks.runHere(() -> use.lost(reason));
         }
     }
 
@@ -46,7 +46,7 @@ final class ReportingLease implements Lease {
             // The end is reported below.
         }
         if (ended.compareAndSet(false, true)) {
-            Callbacks.runHere(use::released);
+            UserCallbacks.runHere(use::released);
         }
     }
 

@@ -1,8 +1,8 @@
 package io.claviger;
 
-import io.claviger.internal.ThreadHolds;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.GrantFuture;
+import io.claviger.backend.GrantFuture;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockTargets;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,14 +43,14 @@ abstract class RequestedLock implements DistributedLock {
 
     @Override
     public Lease acquire() throws InterruptedException {
-        ThreadHolds.checkWait(this);
+        LockTargets.checkWait(this);
         return await(request(Optional.empty())).orElseThrow(RequestedLock::emptyWithoutLimit);
     }
 
     /** Waits like {@link #acquire()}, and keeps waiting if the thread is interrupted. */
     Lease acquireUninterruptibly() {
-        ThreadHolds.checkWait(this);
-        return Callbacks.join(request(Optional.empty()))
+        LockTargets.checkWait(this);
+        return UserCallbacks.join(request(Optional.empty()))
                 .map(this::forCaller)
                 .orElseThrow(RequestedLock::emptyWithoutLimit);
     }
@@ -63,7 +63,7 @@ abstract class RequestedLock implements DistributedLock {
     @Override
     public Optional<Lease> tryAcquire() {
         // The response does not depend on other clients, so an interrupt does not end this call.
-        return Callbacks.join(request(Optional.of(Duration.ZERO))).map(this::forCaller);
+        return UserCallbacks.join(request(Optional.of(Duration.ZERO))).map(this::forCaller);
     }
 
     @Override
@@ -99,7 +99,7 @@ abstract class RequestedLock implements DistributedLock {
     private <T> CompletableFuture<T> handedOver(
             CompletableFuture<Optional<Lease>> source, Function<Optional<Lease>, T> view) {
         GrantFuture<T> target = GrantFuture.withdrawnBy(() -> withdraw(source));
-        Callbacks.whenDone(executor, source, (granted, failure) -> {
+        UserCallbacks.whenDone(executor, source, (granted, failure) -> {
             if (failure != null) {
                 target.completeExceptionally(failure);
                 return;
@@ -122,12 +122,12 @@ abstract class RequestedLock implements DistributedLock {
 
     private Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
         try {
-            return Callbacks.get(asked).map(this::forCaller);
+            return UserCallbacks.get(asked).map(this::forCaller);
         } catch (InterruptedException interrupted) {
             withdraw(asked);
             throw interrupted;
         } catch (ExecutionException failed) {
-            throw Callbacks.thrown(failed);
+            throw UserCallbacks.thrown(failed);
         }
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

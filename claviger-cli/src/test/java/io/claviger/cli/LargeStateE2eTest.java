@@ -14,7 +14,7 @@ import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.kv.Value;
 import io.claviger.server.durable.Recovery;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.netty.util.concurrent.DefaultEventExecutor;
 import java.io.File;

@@ -6,7 +6,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.wire.ClientFrame;
 import io.claviger.wire.Protocol;
 import io.claviger.wire.Request;

@@ -3,11 +3,11 @@ package io.claviger.client;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
+import io.claviger.backend.EngineErrors;
 import io.claviger.client.AdminConnection.EndedException;
 import io.claviger.client.Connector.Ending;
 import io.claviger.engine.Event;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Refusals;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
 import java.util.List;
@@ -112,12 +112,12 @@ final class AdminServers {
 
     private static Response unlessDenied(Response response) {
         if (response instanceof Response.Denied denied) {
-            throw Refusals.notAllowed(denied.denial());
+            throw EngineErrors.notAllowed(denied.denial());
         }
         if (response instanceof Response.Told told
                 && told.event() instanceof Event.Rejected rejected
                 && !rejected.denial().isEmpty()) {
-            throw Refusals.denied(rejected);
+            throw EngineErrors.denied(rejected);
         }
         return response;
     }

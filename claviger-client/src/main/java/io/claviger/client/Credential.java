@@ -1,5 +1,6 @@
 package io.claviger.client;
 
+import io.claviger.tls.PasswordFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.claviger.client;
 
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.backend.EngineErrors;
 import io.claviger.client.PendingRequest.Cause;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -41,7 +41,7 @@ final class PendingQuery<T> implements PendingRequest.Answer {
     @Override
     public void answered(Response response, SendTime sent) {
         if (response instanceof Response.Denied denied) {
-            outcome.completeExceptionally(Refusals.notAllowed(denied.denial()));
+            outcome.completeExceptionally(EngineErrors.notAllowed(denied.denial()));
         } else {
             outcome.complete(reader.apply(response));
         }

@@ -3,12 +3,12 @@ package io.claviger.client;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
+import io.claviger.backend.EngineErrors;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.Connector.Ending;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.util.SplittableRandom;
@@ -192,7 +192,7 @@ final class Reconnection {
         } else {
             if (ending.refused()) {
                 // A slow disk must not stop the loop, which sends the heartbeats of all clients.
-                Callbacks.run(callbacks, () -> credential.refused(sent, ending.message()));
+                UserCallbacks.run(callbacks, () -> credential.refused(sent, ending.message()));
             }
             target.failStale(ofAll);
             setTimer(this::attempt, delay);
@@ -207,7 +207,7 @@ final class Reconnection {
     /** Handles the refusal of a new session. A server that is full is asked again, unless {@link #open} still waits. */
     void refused(Event.Rejected refusal) {
         Rejection reason = refusal.reason();
-        String message = "the server refused to open a session: " + Refusals.describe(refusal);
+        String message = "the server refused to open a session: " + EngineErrors.describe(refusal);
         // The previous session of this client may still count for the limit of its identity.
         boolean passes = refusal.isAtLimit()
                 || reason == Rejection.NO_STORAGE

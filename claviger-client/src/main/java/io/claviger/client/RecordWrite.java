@@ -4,11 +4,11 @@ import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.backend.EngineErrors;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.WriteGuard;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
     public void answered(Event event, SendTime sent) {
         if (event instanceof Event.Rejected rejected) {
             outcome.completeExceptionally(
-                    rejected.denial().isEmpty() ? refusal(rejected.reason()) : Refusals.denied(rejected));
+                    rejected.denial().isEmpty() ? refusal(rejected.reason()) : EngineErrors.denied(rejected));
         } else {
             outcome.complete(reader.apply(event));
         }
@@ -65,7 +65,7 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
         if (reason == Rejection.NOT_HOLDING && guard.isPresent()) {
             return guard.get().refused(key);
         }
-        return new RejectedException("'" + key + "' was refused: " + Refusals.describe(reason));
+        return new RejectedException("'" + key + "' was refused: " + EngineErrors.describe(reason));
     }
 
     @Override

@@ -6,6 +6,8 @@ import io.claviger.Holder;
 import io.claviger.Lease;
 import io.claviger.LockChange;
 import io.claviger.RejectedException;
+import io.claviger.backend.EncodedHandOff;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -14,9 +16,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.Selection;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
-import io.claviger.spi.HandOffText;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.SendTime;
@@ -66,7 +66,7 @@ final class RemoteBackend implements LockBackend {
     static RemoteBackend connect(ClientSettings settings, TimeSource time, Connector connector) {
         RemoteBackend backend = new RemoteBackend(settings, time, connector);
         try {
-            Callbacks.join(backend.open());
+            UserCallbacks.join(backend.open());
             return backend;
         } catch (RuntimeException failed) {
             backend.close();
@@ -102,7 +102,7 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public CompletableFuture<Lease> adopt(String text) {
-        HandOffText handOff = HandOffText.decode(text);
+        EncodedHandOff handOff = EncodedHandOff.decode(text);
         // Placeholders: only the server knows the grant's permits and capacity.
         RemoteRequest asked = new RemoteRequest(
                 context,
@@ -186,7 +186,7 @@ final class RemoteBackend implements LockBackend {
         }
         try {
             // Waits even in an interrupted thread. Otherwise the end of the session might never be sent.
-            Callbacks.join(ended.orTimeout(CLOSE_NANOS, TimeUnit.NANOSECONDS));
+            UserCallbacks.join(ended.orTimeout(CLOSE_NANOS, TimeUnit.NANOSECONDS));
         } catch (CompletionException unconfirmed) {
             // Without a confirmation, the session expires at the server.
             return;

@@ -2,10 +2,10 @@ package io.claviger.client;
 
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Limits;
 import io.claviger.internal.ClientLabel;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -203,7 +203,7 @@ public final class RemoteConfig {
         private Duration connectTimeout = DEFAULT_CONNECT_TIMEOUT;
         private Optional<String> label = Optional.empty();
         private String program = ClientLabel.program();
-        private Executor executor = Callbacks.defaultExecutor();
+        private Executor executor = UserCallbacks.defaultExecutor();
         private boolean lazy;
         private boolean failFast;
 

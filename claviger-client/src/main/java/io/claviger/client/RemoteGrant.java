@@ -3,6 +3,8 @@ package io.claviger.client;
 import io.claviger.IndeterminateException;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.backend.EncodedHandOff;
+import io.claviger.backend.EngineErrors;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -12,8 +14,6 @@ import io.claviger.engine.Rejection;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.BackendLease;
 import io.claviger.spi.Grant;
-import io.claviger.spi.HandOffText;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.Validity;
 import java.time.Duration;
@@ -135,7 +135,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
 
     @Override
     public CompletableFuture<Optional<String>> handOff(Duration adoptable) {
-        HandOffText text = new HandOffText(request.name(), Keys.next(), request.options());
+        EncodedHandOff text = new EncodedHandOff(request.name(), Keys.next(), request.options());
         Command command = new Command.HandOff(Origin.NONE, key, text.ticket(), adoptable.toNanos());
         CompletableFuture<Optional<String>> done = submit("handed off", command, (event, sent) -> {
             if (event instanceof Event.HandedOff) {
@@ -145,7 +145,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
                 throw new LeaseLostException(
                         request.name(),
                         LossReason.RELEASED,
-                        "the hand-off was refused: " + Refusals.describe(rejected));
+                        "the hand-off was refused: " + EngineErrors.describe(rejected));
             }
             return Optional.empty();
         });

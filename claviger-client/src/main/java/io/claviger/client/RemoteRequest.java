@@ -6,6 +6,7 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.backend.EngineErrors;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -13,7 +14,6 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.Rejection;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -249,7 +249,7 @@ final class RemoteRequest implements ClaimHandle {
             // The notification of the session's end follows. Then the request is sent again in the next session.
             return;
         } else if (event instanceof Event.Rejected || event instanceof Event.Deadlock) {
-            fail(Refusals.of(request, (Event.Reply) event));
+            fail(EngineErrors.of(request, (Event.Reply) event));
         } else {
             notHeld();
         }
@@ -472,7 +472,7 @@ final class RemoteRequest implements ClaimHandle {
 
     @Override
     public void dismissed(String denial) {
-        fail(Refusals.notAllowed(denial));
+        fail(EngineErrors.notAllowed(denial));
     }
 
     /** Does nothing. If a grant is lost before the caller gets it, this request is sent again. */

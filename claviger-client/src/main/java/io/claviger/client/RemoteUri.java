@@ -5,7 +5,8 @@ import io.claviger.client.RemoteConfig.TlsFiles;
 import io.claviger.internal.FileNames;
 import io.claviger.internal.ServerLists;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.spi.AddressOptions;
+import io.claviger.internal.UrlOptions;
+import io.claviger.tls.PasswordFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ final class RemoteUri {
                     + " or " + SOCKET_START + "ABSOLUTE/PATH");
         }
         if (question >= 0) {
-            apply(AddressOptions.parse(uri.substring(question + 1), "an address", OPTIONS), builder);
+            apply(UrlOptions.parse(uri.substring(question + 1), "an address", OPTIONS), builder);
         }
         return builder.build();
     }
@@ -63,7 +64,7 @@ final class RemoteUri {
         return servers;
     }
 
-    private static void apply(AddressOptions options, RemoteConfig.Builder builder) {
+    private static void apply(UrlOptions options, RemoteConfig.Builder builder) {
         tls(options).ifPresent(builder::tls);
         options.file("password-file").ifPresent(file -> builder.password(PasswordFile.read(file), file));
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
@@ -72,7 +73,7 @@ final class RemoteUri {
         options.flag("lazy").ifPresent(builder::lazy);
     }
 
-    private static Optional<TlsFiles> tls(AddressOptions options) {
+    private static Optional<TlsFiles> tls(UrlOptions options) {
         Optional<Boolean> flag = options.flag("tls");
         TlsFiles files = new TlsFiles(options.file("ca"), options.file("cert"), options.file("key"));
         boolean named = files.ca().isPresent() || files.certificate().isPresent();

@@ -1,13 +1,13 @@
 package io.claviger.client;
 
 import io.claviger.RejectedException;
+import io.claviger.backend.EngineErrors;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.Selection;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.TimeSource;
 import io.claviger.watch.WatchLog;
 import io.claviger.wire.Protocol;
@@ -128,7 +128,7 @@ final class RemoteWatches {
 
     /** A log may block, and the loop sends the heartbeats of all clients. */
     private void log(Runnable line) {
-        Callbacks.run(callbacks, line);
+        UserCallbacks.run(callbacks, line);
     }
 
     void answered(Response.OfWatch answer) {
@@ -142,7 +142,7 @@ final class RemoteWatches {
             RejectedException failure = new RejectedException(refused.message());
             feed.fail(
                     switch (refused.reason()) {
-                        case NOT_ALLOWED -> Refusals.notAllowed(refused.message());
+                        case NOT_ALLOWED -> EngineErrors.notAllowed(refused.message());
                         case TOO_MANY -> Reasons.attach(failure, Denial.LIMIT);
                         case TOO_LARGE -> failure;
                     });

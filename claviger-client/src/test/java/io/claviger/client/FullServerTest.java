@@ -10,13 +10,13 @@ import io.claviger.LeaseLostException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.Command;
 import io.claviger.engine.Origin;
 import io.claviger.kv.Value;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
-import io.claviger.spi.Callbacks;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -71,7 +71,7 @@ class FullServerTest {
     private Throwable failure(CompletableFuture<?> future) {
         network.advance(Duration.ofSeconds(8));
         assertThat(future).isCompletedExceptionally();
-        return Callbacks.cause(catchThrowable(future::join));
+        return UserCallbacks.cause(catchThrowable(future::join));
     }
 
     private void assertNamesTheCauseAndRecovers(VirtualClient client, Full resource) {

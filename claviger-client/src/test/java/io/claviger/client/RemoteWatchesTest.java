@@ -6,6 +6,7 @@ import io.claviger.Capability;
 import io.claviger.Lease;
 import io.claviger.LockChange;
 import io.claviger.Watch;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.election.Leader;
 import io.claviger.election.LeaderElection;
@@ -13,7 +14,6 @@ import io.claviger.engine.ChangeLog;
 import io.claviger.engine.Limits;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.WatchRequest;
 import io.claviger.watch.FeedWatch;
 import io.claviger.watch.PollingFeed;
@@ -124,7 +124,7 @@ class RemoteWatchesTest extends VirtualFixture {
         Semaphore mayReturn = new Semaphore(0);
         Watch watch = FeedWatch.start(
                 a.backend.watchRecords(new WatchRequest("key", false)),
-                Callbacks.defaultExecutor(),
+                UserCallbacks.defaultExecutor(),
                 a.backend.time(),
                 change -> {
                     note(change);

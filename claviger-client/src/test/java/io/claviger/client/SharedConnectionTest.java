@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.kv.Value;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -404,8 +404,8 @@ class SharedConnectionTest {
     @Test
     void callbacksThatAllWaitKeepNobodyFromConnecting() {
         CountDownLatch end = new CountDownLatch(1);
-        for (int i = 0; i < Callbacks.DEFAULT_THREADS; i++) {
-            Callbacks.defaultExecutor().execute(() -> {
+        for (int i = 0; i < UserCallbacks.DEFAULT_THREADS; i++) {
+            UserCallbacks.defaultExecutor().execute(() -> {
                 try {
                     end.await();
                 } catch (InterruptedException interrupted) {

@@ -4,13 +4,13 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockOptions;
 import io.claviger.ServerAddress;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.VirtualNetwork.VirtualClient;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.LockView;
 import io.claviger.engine.OwnerKey;
 import io.claviger.kv.Value;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.Callbacks;
 import io.claviger.test.VirtualTime;
 import io.claviger.testkit.HistoryChecker;
 import java.time.Duration;
@@ -326,7 +326,7 @@ final class SimulatedClients {
     private void checkWrite(String key, CompletableFuture<?> write, boolean stored) {
         boolean right = write.handle((done, failure) -> failure == null
                         ? stored
-                        : !stored || Callbacks.cause(failure) instanceof IndeterminateException)
+                        : !stored || UserCallbacks.cause(failure) instanceof IndeterminateException)
                 .getNow(false);
         if (!right) {
             violations.add("K4: the write of '" + key + "' ended as " + write + ", and stored is " + stored);

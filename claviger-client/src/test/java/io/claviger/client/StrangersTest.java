@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.Connector.Ending;
 import io.claviger.client.VirtualNetwork.VirtualClient;
-import io.claviger.spi.Callbacks;
 import java.security.cert.CertificateExpiredException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -61,7 +61,7 @@ class StrangersTest {
     private Throwable failure(CompletableFuture<?> future, Duration within) {
         network.advance(within);
         assertThat(future).isCompletedExceptionally();
-        return Callbacks.cause(catchThrowable(future::join));
+        return UserCallbacks.cause(catchThrowable(future::join));
     }
 
     private void assertNamesTheCauseAndRecovers(VirtualClient client, Stranger stranger) {

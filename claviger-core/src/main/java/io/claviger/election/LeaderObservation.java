@@ -4,9 +4,9 @@ import io.claviger.Holder;
 import io.claviger.LockChange;
 import io.claviger.RejectedException;
 import io.claviger.Watch;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.WatchRequest;
@@ -56,7 +56,7 @@ public final class LeaderObservation implements AutoCloseable {
         } else if (failure instanceof RejectedException refusal
                 && (Reasons.has(refusal, Denial.ROLE) || Reasons.has(refusal, Denial.TABLE))) {
             // Otherwise the listener would wait for a leader for ever, and nobody would know why.
-            Callbacks.run(backend.executor(), () -> {
+            UserCallbacks.run(backend.executor(), () -> {
                 throw refusal;
             });
         } else if (!backend.isClientClosed()) {
@@ -106,7 +106,7 @@ public final class LeaderObservation implements AutoCloseable {
             if (!began || !leader.equals(told)) {
                 began = true;
                 told = leader;
-                Callbacks.runHere(() -> listener.accept(leader));
+                UserCallbacks.runHere(() -> listener.accept(leader));
             }
         }
     }

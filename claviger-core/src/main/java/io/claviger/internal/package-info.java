@@ -1,6 +1,6 @@
 /**
- * Code that Claviger's modules share: readers of values, the labels of clients, the typed reasons of failures, and the
- * table of a thread's locks ({@link io.claviger.internal.ThreadHolds}).
+ * Code that Claviger's modules share: readers of values, the labels of clients, and the typed reasons of failures. It
+ * needs nothing of the API.
  *
  * <p>The readers read the values that users type: one reader for each kind of value, shared by options, variables, files, URLs and
  * Spring's properties. A reader returns a value, or throws an {@link java.lang.IllegalArgumentException} whose message

@@ -8,6 +8,7 @@ import io.claviger.Lease;
 import io.claviger.LockChange;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
+import io.claviger.backend.EncodedHandOff;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
@@ -22,7 +23,6 @@ import io.claviger.engine.SessionKind;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.ChangeFeed;
-import io.claviger.spi.HandOffText;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
@@ -101,7 +101,7 @@ public final class LocalBackend implements LockBackend {
 
     @Override
     public CompletableFuture<Lease> adopt(String text) {
-        HandOffText handOff = HandOffText.decode(text);
+        EncodedHandOff handOff = EncodedHandOff.decode(text);
         // The engine ignores these permits and this capacity: the adopted grant keeps its own.
         LocalGrant grant = new LocalGrant(
                 this, newKey(), new AcquireRequest(handOff.name(), 1, 1, handOff.options(), Optional.empty()));

@@ -1,7 +1,7 @@
 package io.claviger.local;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.LockMachine;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.LockBackendProvider;
 import java.security.SecureRandom;
@@ -47,7 +47,8 @@ public final class LocalBackendProvider implements LockBackendProvider {
         synchronized (SPACES) {
             Shared shared = SPACES.computeIfAbsent(rest, name -> new Shared(newSpace()));
             shared.clients++;
-            return new LocalBackend(shared.space, Callbacks.defaultExecutor(), () -> closed(rest, shared, endsSpace));
+            return new LocalBackend(
+                    shared.space, UserCallbacks.defaultExecutor(), () -> closed(rest, shared, endsSpace));
         }
     }
 

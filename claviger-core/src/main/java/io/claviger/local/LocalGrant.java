@@ -4,14 +4,14 @@ import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
+import io.claviger.backend.EncodedHandOff;
+import io.claviger.backend.EngineErrors;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
 import io.claviger.spi.AcquireRequest;
 import io.claviger.spi.BackendLease;
 import io.claviger.spi.Grant;
-import io.claviger.spi.HandOffText;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
 import java.time.Duration;
@@ -76,7 +76,7 @@ final class LocalGrant implements Grant {
         } else if (reply instanceof Event.Queued) {
             request.waitLimit().ifPresent(limit -> setLimit(limit.toNanos()));
         } else if (reply instanceof Event.Rejected || reply instanceof Event.Deadlock) {
-            fail(Refusals.of(request, reply));
+            fail(EngineErrors.of(request, reply));
         } else if (stopWaiting()) {
             outcome.complete(Optional.empty());
         }
@@ -254,7 +254,7 @@ final class LocalGrant implements Grant {
 
     @Override
     public CompletableFuture<Optional<String>> handOff(Duration adoptable) {
-        HandOffText text = new HandOffText(request.name(), LocalBackend.newKey(), request.options());
+        EncodedHandOff text = new EncodedHandOff(request.name(), LocalBackend.newKey(), request.options());
         Event.Reply reply =
                 backend.submit(new Command.HandOff(backend.origin(), key, text.ticket(), adoptable.toNanos()));
         if (reply instanceof Event.HandedOff) {

@@ -1,6 +1,7 @@
 package io.claviger.local;
 
 import io.claviger.RejectedException;
+import io.claviger.backend.EngineErrors;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -14,7 +15,6 @@ import io.claviger.kv.ReadConsistency;
 import io.claviger.spi.DeleteRequest;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.PutRequest;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.WriteGuard;
 import io.claviger.watch.ApiChanges;
 import java.time.Duration;
@@ -106,7 +106,7 @@ final class LocalKeyValues implements KeyValueBackend {
             if (rejected.reason() == Rejection.NOT_HOLDING) {
                 throw guard.orElseThrow().refused(key);
             }
-            throw new RejectedException("'" + key + "' was refused: " + Refusals.describe(rejected.reason()));
+            throw new RejectedException("'" + key + "' was refused: " + EngineErrors.describe(rejected.reason()));
         } else if (!(reply instanceof Event.VersionMismatch)) {
             throw new IllegalStateException("no reply to a write: " + reply.getClass());
         }

@@ -1,9 +1,9 @@
 package io.claviger.local;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.TimeSource;
 import java.util.List;
 import java.util.Map;
@@ -189,7 +189,7 @@ public final class LocalSpace {
         while (seen != 0) {
             for (Runnable next = undelivered.poll(); next != null; next = undelivered.poll()) {
                 // A failure of one observer must not keep the notifications from the others (L1).
-                Callbacks.runHere(next);
+                UserCallbacks.runHere(next);
             }
             seen = deliveries.addAndGet(-seen);
         }

@@ -3,11 +3,11 @@ package io.claviger.once;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.NotHoldingException;
+import io.claviger.backend.TimeLimitedLease;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LimitedLease;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -152,7 +152,7 @@ public final class Attempt implements Once.Turn {
             if (failure == null) {
                 mine.complete(null);
             } else {
-                mine.completeExceptionally(Callbacks.cause(failure));
+                mine.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
         return mine.copy();
@@ -160,17 +160,17 @@ public final class Attempt implements Once.Turn {
 
     private CompletableFuture<Void> writeUntil(Records to, Value ended, long deadlineNanos) {
         return write(to, ended).exceptionallyCompose(failure -> {
-            Throwable cause = Callbacks.cause(failure);
+            Throwable cause = UserCallbacks.cause(failure);
             boolean mayPass = cause instanceof ClavigerException && !(cause instanceof NotHoldingException);
             if (!mayPass
-                    || !LimitedLease.unwrap(lease).isValid()
+                    || !TimeLimitedLease.unwrap(lease).isValid()
                     || backend.time().nanoTime() - deadlineNanos >= 0) {
                 return CompletableFuture.failedFuture(cause);
             }
             CompletableFuture<Void> paused = new CompletableFuture<>();
             backend.time()
                     .schedule(
-                            () -> Callbacks.run(backend.executor(), () -> paused.complete(null)),
+                            () -> UserCallbacks.run(backend.executor(), () -> paused.complete(null)),
                             RETRY_PAUSE.toNanos());
             return paused.thenCompose(later -> writeUntil(to, ended, deadlineNanos));
         });

@@ -3,12 +3,12 @@ package io.claviger.once;
 import io.claviger.Holder;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.PutOptions;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -119,7 +119,7 @@ public final class JobRuns {
         Function<KeyValueStore, CompletableFuture<?>> write = store -> time.isZero()
                 ? store.deleteAsync(key)
                 : store.putAsync(key, new MuteRecord(now.plus(time)).encoded(), expiry);
-        Callbacks.join(Notes.write(client, name, write, write));
+        UserCallbacks.join(Notes.write(client, name, write, write));
         return true;
     }
 

@@ -3,11 +3,11 @@ package io.claviger.once;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.Denial;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.Reasons;
 import io.claviger.kv.KeyValueStore;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -33,7 +33,7 @@ final class Notes {
                 .thenRun(() -> {})
                 .exceptionallyCompose(failure -> Reasons.has(failure, Denial.ROLE)
                         ? underLock(client, job, guarded)
-                        : CompletableFuture.failedFuture(Callbacks.cause(failure)));
+                        : CompletableFuture.failedFuture(UserCallbacks.cause(failure)));
     }
 
     private static CompletableFuture<Void> underLock(

@@ -7,14 +7,13 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Limits;
 import io.claviger.internal.DerivedNames;
-import io.claviger.internal.ThreadHolds;
+import io.claviger.internal.holds.LockedTaskRunner;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.Value;
 import io.claviger.kv.ValueCodec;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -287,7 +286,7 @@ public final class Once {
     public <E extends Exception> boolean run(Task<E> task) throws InterruptedException, E {
         return withCurrentKey().perform(done -> false, attempt -> {
             runOrFail(attempt, task);
-            Callbacks.join(attempt.succeeded());
+            UserCallbacks.join(attempt.succeeded());
             return true;
         });
     }
@@ -312,7 +311,7 @@ public final class Once {
                 result.map(codec::encode).ifPresent(attempt::succeeded);
             } finally {
                 // Waits for the write above. Without that write, it records the success alone: the work is done.
-                Callbacks.join(attempt.succeeded());
+                UserCallbacks.join(attempt.succeeded());
             }
             return result;
         });
@@ -400,29 +399,29 @@ public final class Once {
         Optional<Duration> limit = waitLimit();
         Optional<Lease> granted = limit.isPresent() ? lock.acquire(limit.get()) : Optional.of(lock.acquire());
         if (granted.isEmpty()) {
-            Callbacks.join(start.gaveUp());
+            UserCallbacks.join(start.gaveUp());
             return ifDone.apply(doneWithoutLock());
         }
         Lease lease = granted.get();
         try {
-            Turn turn = Callbacks.join(begin(lease));
+            Turn turn = UserCallbacks.join(begin(lease));
             if (turn instanceof Attempt attempt) {
                 try (lease) {
                     return work.perform(attempt);
                 }
             }
             Done done = (Done) turn;
-            Callbacks.join(start.found(done.run(), lease));
+            UserCallbacks.join(start.found(done.run(), lease));
             return ifDone.apply(done);
         } finally {
             lease.closeUnused();
             // A late write would bring back a job that the caller forgets next.
-            Callbacks.join(known);
+            UserCallbacks.join(known);
         }
     }
 
     private Done doneWithoutLock() {
-        return Callbacks.join(findSuccess())
+        return UserCallbacks.join(findSuccess())
                 .orElseThrow(
                         () -> new RejectedException(
                                 describe(name(), key())
@@ -439,12 +438,13 @@ public final class Once {
     /** Runs the task. If it throws or loses its lock, this records the failure, as far as that is possible. */
     private <T, E extends Exception> Optional<T> callOrFail(Attempt attempt, Call<T, E> task) throws E {
         try {
-            return LockedRun.call(
+            return LockedTaskRunner.call(
                     attempt.lease(),
-                    lease -> ThreadHolds.call(lock, lease, held -> Optional.ofNullable(task.call(attempt))));
+                    lease -> LockedTaskRunner.callAsHolder(
+                            lock, lease, held -> Optional.ofNullable(task.call(attempt))));
         } catch (Exception | Error failure) {
             try {
-                Callbacks.join(attempt.failed());
+                UserCallbacks.join(attempt.failed());
             } catch (RuntimeException unrecorded) {
                 failure.addSuppressed(unrecorded);
             }

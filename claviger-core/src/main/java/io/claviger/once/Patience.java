@@ -1,6 +1,6 @@
 package io.claviger.once;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -22,14 +22,14 @@ final class Patience {
                 .thenCompose(started -> {
                     TimeSource.Timer timeout = backend.time()
                             .schedule(
-                                    () -> Callbacks.run(backend.executor(), () -> done.complete(null)),
+                                    () -> UserCallbacks.run(backend.executor(), () -> done.complete(null)),
                                     LIMIT.toNanos());
                     done.thenRun(timeout::cancel);
                     return work.get().thenRun(() -> {});
                 })
                 .whenComplete((written, failure) -> {
                     if (failure != null && !done.isDone()) {
-                        Callbacks.runHere(() -> onFailure.accept(Callbacks.cause(failure)));
+                        UserCallbacks.runHere(() -> onFailure.accept(UserCallbacks.cause(failure)));
                     }
                     done.complete(null);
                 });

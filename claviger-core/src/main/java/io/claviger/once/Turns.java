@@ -5,14 +5,14 @@ import io.claviger.IndeterminateException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
+import io.claviger.backend.TimeLimitedLease;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.ClientLabel;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.Value;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LimitedLease;
 import java.time.Clock;
 import java.time.ZoneId;
 import java.util.Arrays;
@@ -104,7 +104,7 @@ record Turns(
                     run,
                     occurrence,
                     Math.max(attempts, run.attempts()),
-                    LimitedLease.timeLeft(lease).map(run.started()::plus),
+                    TimeLimitedLease.timeLeft(lease).map(run.started()::plus),
                     watched);
             if (succeeded) {
                 // If this run crashed with a record of its own, a stand-by would repeat the job.
@@ -119,7 +119,7 @@ record Turns(
                         // A write that has surely failed must not hide an earlier one.
                         if (failure == null) {
                             unstarted.set(null);
-                        } else if (Callbacks.cause(failure) instanceof IndeterminateException) {
+                        } else if (UserCallbacks.cause(failure) instanceof IndeterminateException) {
                             notStarted.run();
                         }
                     })

@@ -4,6 +4,8 @@ import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
+import io.claviger.backend.LossListeners;
+import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -193,22 +195,22 @@ public final class BackendLease implements Lease {
 
     @Override
     public void renew() {
-        Callbacks.join(startRenewal(0));
+        UserCallbacks.join(startRenewal(0));
     }
 
     @Override
     public CompletableFuture<Void> renewAsync() {
-        return Callbacks.handOver(backend.executor(), startRenewal(0));
+        return UserCallbacks.handOver(backend.executor(), startRenewal(0));
     }
 
     @Override
     public void renew(Duration length) {
-        Callbacks.join(startRenewal(checked(length)));
+        UserCallbacks.join(startRenewal(checked(length)));
     }
 
     @Override
     public CompletableFuture<Void> renewAsync(Duration length) {
-        return Callbacks.handOver(backend.executor(), startRenewal(checked(length)));
+        return UserCallbacks.handOver(backend.executor(), startRenewal(checked(length)));
     }
 
     private long checked(Duration length) {
@@ -270,12 +272,12 @@ public final class BackendLease implements Lease {
 
     @Override
     public void release() {
-        Callbacks.join(startRelease(false));
+        UserCallbacks.join(startRelease(false));
     }
 
     @Override
     public CompletableFuture<Void> releaseAsync() {
-        return Callbacks.handOver(backend.executor(), startRelease(false));
+        return UserCallbacks.handOver(backend.executor(), startRelease(false));
     }
 
     @Override
@@ -292,7 +294,7 @@ public final class BackendLease implements Lease {
         CompletableFuture<Void> released = startRelease(unused);
         if (!grant.isOnLoop()) {
             // Closing a lease does not report that it was lost before or that the release is unconfirmed.
-            Callbacks.join(released.exceptionally(quiet -> null));
+            UserCallbacks.join(released.exceptionally(quiet -> null));
         }
     }
 
@@ -330,12 +332,12 @@ public final class BackendLease implements Lease {
 
     @Override
     public String handOff(Duration adoptable) {
-        return Callbacks.join(startHandOff(adoptable));
+        return UserCallbacks.join(startHandOff(adoptable));
     }
 
     @Override
     public CompletableFuture<String> handOffAsync(Duration adoptable) {
-        return Callbacks.handOver(backend.executor(), startHandOff(adoptable));
+        return UserCallbacks.handOver(backend.executor(), startHandOff(adoptable));
     }
 
     private CompletableFuture<String> startHandOff(Duration adoptable) {
@@ -381,6 +383,6 @@ public final class BackendLease implements Lease {
 
     /** Returns the exception for a request without a response. A loss that is known by now explains more. */
     private synchronized Throwable unconfirmed(Throwable failure) {
-        return state == State.LOST ? lostException() : Callbacks.cause(failure);
+        return state == State.LOST ? lostException() : UserCallbacks.cause(failure);
     }
 }

@@ -1,180 +1,34 @@
 package io.claviger.spi;
 
-import io.claviger.CurrentLeases;
 import io.claviger.Lease;
-import io.claviger.LeaseLostException;
 import io.claviger.LockedCall;
 import io.claviger.LockedTask;
-import io.claviger.LossReason;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.internal.holds.LockedTaskRunner;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
-/** Runs one task under one lease, and interrupts the task if the lease is lost. */
+/**
+ * Runs one task under one lease, and interrupts the task if the lease is lost.
+ *
+ * @deprecated Use {@code runLocked}, {@code callLocked} or {@code tryRunLocked} of {@link io.claviger.LockClient}.
+ */
+@Deprecated(since = "0.3.0")
 public final class LockedRun {
-    /** The timeout for the listeners of a lost lease: one of them may wait for this thread. */
-    private static final int LISTENERS_SECONDS = 1;
+    private LockedRun() {}
 
-    private final Lease lease;
-    private final Consumer<Consumer<LossReason>> onLost;
-    private final Thread runner = Thread.currentThread();
-
-    /** Guarded by this, like the field below. */
-    private boolean running;
-
-    private boolean interrupted;
-
-    private LockedRun(Lease lease, Consumer<Consumer<LossReason>> onLost) {
-        this.lease = lease;
-        this.onLost = onLost;
-    }
-
-    /**
-     * Runs a task in this thread, as {@link io.claviger.LockClient#runLocked} describes it. The lease is still held
-     * afterwards, so the caller decides when to release it.
-     *
-     * @throws LeaseLostException if the lease was lost before or while the task ran
-     * @throws E the exception of the task
-     */
     public static <E extends Exception> void run(Lease lease, LockedTask<E> task) throws E {
-        new LockedRun(lease, lease::onLost).run(task);
+        LockedTaskRunner.run(lease, task);
     }
 
-    /** Like {@link #run}, for a task with a result. */
     public static <T, E extends Exception> T call(Lease lease, LockedCall<T, E> task) throws E {
-        return call(lease, lease::onLost, task);
+        return LockedTaskRunner.call(lease, task);
     }
 
-    /**
-     * Like {@link #call(Lease, LockedCall)}, for one of many tasks under a lease.
-     *
-     * @param onLost stands in for {@link Lease#onLost}, so that the caller can remove the listener afterwards
-     */
-    public static <T, E extends Exception> T call(
-            Lease lease, Consumer<Consumer<LossReason>> onLost, LockedCall<T, E> task) throws E {
-        List<T> result = new ArrayList<>(1);
-        new LockedRun(lease, onLost).run(held -> result.add(task.call(held)));
-        return result.get(0);
-    }
-
-    /**
-     * Runs a task under the lease of a try, and releases it.
-     *
-     * @return whether there is a lease, so that the task has run
-     */
     public static <E extends Exception> boolean runIfGranted(Optional<Lease> granted, LockedTask<E> task) throws E {
-        if (granted.isEmpty()) {
-            return false;
-        }
-        try (Lease lease = granted.get()) {
-            run(lease, task);
-            return true;
-        }
+        return LockedTaskRunner.runIfGranted(granted, task);
     }
 
-    private <E extends Exception> void run(LockedTask<E> task) throws E {
-        try {
-            runInterruptibly(task);
-            throwIfLost(lease);
-        } finally {
-            awaitListeners();
-        }
-    }
-
-    private <E extends Exception> void runInterruptibly(LockedTask<E> task) throws E {
-        begin();
-        onLost.accept(reason -> interrupt());
-        try {
-            lease.checkpoint();
-            CurrentLeases.run(lease, task);
-        } catch (Exception failed) {
-            reportLoss(failed);
-            throw failed;
-        } finally {
-            end();
-        }
-    }
-
-    /** Waits until the listeners of a lost lease have returned, so that the caller finds their work done. */
-    private void awaitListeners() {
-        if (!isLost()) {
-            return;
-        }
-        CountDownLatch returned = new CountDownLatch(1);
-        lease.onLost((LossListeners.Last) reason -> returned.countDown());
-        try {
-            returned.await(LISTENERS_SECONDS, TimeUnit.SECONDS);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private boolean isLost() {
-        try {
-            throwIfLost(lease);
-            return false;
-        } catch (LeaseLostException lost) {
-            return true;
-        }
-    }
-
-    private synchronized boolean isOurInterrupt(Exception failed) {
-        return interrupted && failed instanceof InterruptedException;
-    }
-
-    /**
-     * Throws a {@link LeaseLostException} in place of the interrupt that the loss caused. Otherwise it would look as if
-     * another thread had interrupted the caller. Any other failure may come from that interrupt too, as in a connection
-     * pool, so its stack trace shows the loss.
-     */
-    private void reportLoss(Exception failed) {
-        try {
-            throwIfLost(lease);
-        } catch (LeaseLostException lost) {
-            if (isOurInterrupt(failed)) {
-                lost.addSuppressed(failed);
-                throw lost;
-            }
-            if (!Objects.equals(lost.getMessage(), failed.getMessage())) {
-                failed.addSuppressed(lost);
-            }
-        }
-    }
-
-    /**
-     * Returns normally unless a lease was lost. A lease that its holder released or handed off is not lost.
-     *
-     * @throws LeaseLostException if the lease was lost
-     */
     public static void throwIfLost(Lease lease) {
-        try {
-            lease.checkpoint();
-        } catch (IllegalStateException endedByTask) {
-            return;
-        }
-    }
-
-    private synchronized void begin() {
-        running = true;
-    }
-
-    /** Interrupts the thread, but only while the task runs. A later interrupt would hit other work of the thread. */
-    private synchronized void interrupt() {
-        if (running) {
-            interrupted = true;
-            runner.interrupt();
-        }
-    }
-
-    private synchronized void end() {
-        running = false;
-        if (interrupted) {
-            // Clears this object's own interrupt: the task has ended, and an exception reports the loss to the caller.
-            Thread.interrupted();
-        }
+        LeaseLoss.throwIfLost(lease);
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Reads the files for encrypted connections: certificates and private keys in PEM.
+ * Reads the files for encrypted connections: certificates and private keys in PEM, and passwords.
  *
  * <p>Internal; may change in any release.
  */

@@ -2,8 +2,8 @@ package io.claviger.watch;
 
 import io.claviger.LockChange;
 import io.claviger.Watch;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.kv.RecordChange;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
@@ -90,14 +90,14 @@ public final class FeedWatch<C> implements Watch {
     private void ask() {
         if (asks.getAndIncrement() == 0) {
             do {
-                Callbacks.whenDone(executor, feed.next(), this::deliver);
+                UserCallbacks.whenDone(executor, feed.next(), this::deliver);
             } while (asks.decrementAndGet() > 0);
         }
     }
 
     private void deliver(List<C> events, @Nullable Throwable failure) {
         if (failure != null) {
-            fail(Callbacks.cause(failure));
+            fail(UserCallbacks.cause(failure));
             return;
         }
         arrivedNanos = time.nanoTime();
@@ -119,7 +119,7 @@ public final class FeedWatch<C> implements Watch {
     private void fail(Throwable cause) {
         feed.close();
         if (!ended.isDone()) {
-            Callbacks.runHere(() -> failures.accept(cause));
+            UserCallbacks.runHere(() -> failures.accept(cause));
         }
         ended.completeExceptionally(cause);
     }

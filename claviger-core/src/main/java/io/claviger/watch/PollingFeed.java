@@ -3,12 +3,12 @@ package io.claviger.watch;
 import io.claviger.Holder;
 import io.claviger.LockChange;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.SnapshotSize;
 import io.claviger.kv.Entry;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
 import io.claviger.kv.RecordChange;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
@@ -167,7 +167,7 @@ public final class PollingFeed<C> implements ChangeFeed<C> {
                     if (failure == null) {
                         failures.succeeded();
                     }
-                    if (failure != null && failures.endsWatch(Callbacks.cause(failure))) {
+                    if (failure != null && failures.endsWatch(UserCallbacks.cause(failure))) {
                         events.completeExceptionally(failure);
                     } else if (failure != null || content.apply(snapshot).equals(told)) {
                         isCaughtUp = failure == null;

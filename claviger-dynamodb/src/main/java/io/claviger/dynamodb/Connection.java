@@ -2,6 +2,7 @@ package io.claviger.dynamodb;
 
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.Destination;
 import io.claviger.dynamodb.aws.Setting;
@@ -22,7 +23,6 @@ import io.claviger.dynamodb.sdk.SdkFailures;
 import io.claviger.dynamodb.sdk.SdkRecords;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.SendTime;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -128,7 +128,7 @@ final class Connection {
         try {
             return table.describe(describe(config)).join();
         } catch (CompletionException late) {
-            if (!NoAnswer.isLate(Callbacks.cause(late))) {
+            if (!NoAnswer.isLate(UserCallbacks.cause(late))) {
                 throw late;
             }
             return table.describe(describe(config)).join();

@@ -2,6 +2,7 @@ package io.claviger.dynamodb;
 
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.Item;
 import io.claviger.dynamodb.items.Outcome;
@@ -14,7 +15,6 @@ import io.claviger.dynamodb.records.RecordWrite;
 import io.claviger.dynamodb.sdk.Attributes;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.ReadConsistency;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -257,8 +257,8 @@ public final class Dynalock implements AutoCloseable {
         List<KVPair> found = new ArrayList<>();
         Optional<String> after = Optional.of("");
         while (after.isPresent()) {
-            Outcome answer =
-                    Callbacks.join(table.list(prefix, after.get(), PAGE, consistency(options), backend.queryNanos()));
+            Outcome answer = UserCallbacks.join(
+                    table.list(prefix, after.get(), PAGE, consistency(options), backend.queryNanos()));
             Outcome.Listed page = (Outcome.Listed) answered(prefix, answer);
             page.items()
                     .forEach(item ->
@@ -305,13 +305,13 @@ public final class Dynalock implements AutoCloseable {
     private OptionalLong write(String key, OptionalLong expected, RecordChange change) {
         requireOpen();
         DynamoKeyValues.checkKey(key);
-        return Callbacks.join(new RecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
+        return UserCallbacks.join(new RecordWrite(table, backend, key, expected, change, Optional.empty()).begin());
     }
 
     private Optional<KVPair> find(String key, ReadOption... options) {
         requireOpen();
         DynamoKeyValues.checkKey(key);
-        Outcome answer = Callbacks.join(table.read(key, consistency(options), backend.queryNanos()));
+        Outcome answer = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
         return ((Outcome.Done) answered(key, answer)).item().flatMap(item -> pair(key, item));
     }
 

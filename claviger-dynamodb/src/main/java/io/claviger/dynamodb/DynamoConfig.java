@@ -2,11 +2,11 @@ package io.claviger.dynamodb;
 
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Seconds;
 import io.claviger.dynamodb.locks.DynamoBackend;
 import io.claviger.internal.ClientLabel;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.WatchRequest;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -259,7 +259,7 @@ public final class DynamoConfig {
         private Duration connectTimeout = DEFAULT_CONNECT_TIMEOUT;
         private Optional<String> label = Optional.empty();
         private Optional<String> program = Optional.empty();
-        private Executor executor = Callbacks.defaultExecutor();
+        private Executor executor = UserCallbacks.defaultExecutor();
         private Optional<DynamoDbAsyncClient> client = Optional.empty();
         private Optional<String> partition = Optional.empty();
         private Duration prefixWatchInterval = DEFAULT_PREFIX_WATCH_INTERVAL;

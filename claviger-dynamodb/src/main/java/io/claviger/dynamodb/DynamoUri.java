@@ -1,7 +1,7 @@
 package io.claviger.dynamodb;
 
 import io.claviger.internal.StrayCharacters;
-import io.claviger.spi.AddressOptions;
+import io.claviger.internal.UrlOptions;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -33,16 +33,15 @@ final class DynamoUri {
         }
         String rest = uri.substring(start.length());
         int question = rest.indexOf('?');
-        AddressOptions options = question < 0
-                ? AddressOptions.none()
-                : AddressOptions.parse(rest.substring(question + 1), "a table", OPTIONS);
+        UrlOptions options =
+                question < 0 ? UrlOptions.none() : UrlOptions.parse(rest.substring(question + 1), "a table", OPTIONS);
         return apply(
                         options,
                         DynamoConfig.builder(StrayCharacters.remove(question < 0 ? rest : rest.substring(0, question))))
                 .build();
     }
 
-    private static DynamoConfig.Builder apply(AddressOptions options, DynamoConfig.Builder builder) {
+    private static DynamoConfig.Builder apply(UrlOptions options, DynamoConfig.Builder builder) {
         options.text("region").ifPresent(builder::region);
         options.text("endpoint").ifPresent(value -> builder.endpoint(endpoint(value)));
         options.text("layout").ifPresent(value -> builder.layout(layout(value)));

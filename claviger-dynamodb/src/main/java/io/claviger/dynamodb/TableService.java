@@ -2,9 +2,9 @@ package io.claviger.dynamodb;
 
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Outcome;
 import io.claviger.dynamodb.sdk.SdkFailures;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -97,7 +97,7 @@ final class TableService {
                     ? new Answer<>(Optional.empty(), "", NO_DYNAMO)
                     : new Answer<>(Optional.of(value), "", Answer.NONE);
         } catch (CompletionException failed) {
-            return new Answer<>(Optional.empty(), code(Callbacks.cause(failed)), inWords.apply(failed));
+            return new Answer<>(Optional.empty(), code(UserCallbacks.cause(failed)), inWords.apply(failed));
         }
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Layout;
 import io.claviger.dynamodb.items.LynkLayout;
 import io.claviger.dynamodb.items.NativeLayout;
@@ -13,7 +14,6 @@ import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.ThreadLoop;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,7 +56,7 @@ class CostE2eTest {
                 "cost",
                 DynamoConfig.DEFAULT_LEASE.toNanos(),
                 DynamoConfig.DEFAULT_REQUESTS_PER_SECOND,
-                Callbacks.defaultExecutor());
+                UserCallbacks.defaultExecutor());
         return LockClient.over(new DynamoBackend(
                 settings, counting, layout, SystemTime.INSTANCE, new ThreadLoop(), RandomSource.REAL));
     }

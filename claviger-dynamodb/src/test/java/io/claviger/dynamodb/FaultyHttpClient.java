@@ -2,7 +2,7 @@ package io.claviger.dynamodb;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -91,8 +91,8 @@ public final class FaultyHttpClient implements SdkAsyncHttpClient {
                 request.responseHandler().onStream(answer.body());
                 done.complete(null);
             } else {
-                request.responseHandler().onError(Callbacks.cause(failure));
-                done.completeExceptionally(Callbacks.cause(failure));
+                request.responseHandler().onError(UserCallbacks.cause(failure));
+                done.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
         return done;

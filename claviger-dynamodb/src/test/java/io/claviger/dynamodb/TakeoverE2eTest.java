@@ -6,6 +6,7 @@ import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.DynalockLayout;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.Keys;
@@ -21,7 +22,6 @@ import io.claviger.dynamodb.locks.RandomSource;
 import io.claviger.dynamodb.locks.ThreadLoop;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -45,7 +45,7 @@ class TakeoverE2eTest {
 
     private LockClient client(Table wire, Layout layout) {
         DynamoSettings settings = new DynamoSettings(
-                "client", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, Callbacks.defaultExecutor());
+                "client", LEASE.toNanos(), DynamoConfig.DEFAULT_REQUESTS_PER_SECOND, UserCallbacks.defaultExecutor());
         return LockClient.over(
                 new DynamoBackend(settings, wire, layout, SystemTime.INSTANCE, new ThreadLoop(), RandomSource.REAL));
     }

@@ -1,9 +1,9 @@
 package io.claviger.ldlm;
 
 import io.claviger.LossReason;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.RenewRequest;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource.Timer;
 import java.time.Duration;
@@ -377,7 +377,7 @@ final class Holding {
     }
 
     private void tell(Consumer<LossReason> listener, LossReason reason) {
-        Callbacks.run(locks.settings().executor(), () -> listener.accept(reason));
+        UserCallbacks.run(locks.settings().executor(), () -> listener.accept(reason));
     }
 
     private synchronized LockLostException lost() {

@@ -1,6 +1,6 @@
 package io.claviger.ldlm;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.TimeSource;
 import io.grpc.Status;
 import java.util.List;
@@ -35,7 +35,7 @@ final class LdlmCalls {
 
     /** Logs on the client's executor. A handler can block, and the calling thread may have losses to report (S7). */
     static void log(LdlmSettings settings, System.Logger.Level level, Supplier<String> message) {
-        Callbacks.run(settings.executor(), () -> LOG.log(level, message));
+        UserCallbacks.run(settings.executor(), () -> LOG.log(level, message));
     }
 
     LdlmCalls(LdlmSettings settings, LdlmWire wire, TimeSource time) {

@@ -3,9 +3,9 @@ package io.claviger.ldlm;
 import static io.claviger.ldlm.LdlmCalls.LOG;
 
 import io.claviger.ServerAddress;
+import io.claviger.backend.GrantFuture;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Limits;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.GrantFuture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -216,7 +216,7 @@ public final class LdlmClient implements AutoCloseable {
 
     /** Unlocks as {@link #unlock} does, without blocking. The future fails with the exceptions of {@code unlock}. */
     public CompletableFuture<Void> unlockAsync(String name, String key) {
-        return Callbacks.handOver(settings.executor(), locks.unlock(new LockKey(checked(name), key)));
+        return UserCallbacks.handOver(settings.executor(), locks.unlock(new LockKey(checked(name), key)));
     }
 
     /**
@@ -240,7 +240,7 @@ public final class LdlmClient implements AutoCloseable {
 
     /** Renews as {@link #renew} does, without blocking. The future fails with the exceptions of {@code renew}. */
     public CompletableFuture<LdlmLock> renewAsync(String name, String key, Duration lockTimeout) {
-        return Callbacks.handOver(
+        return UserCallbacks.handOver(
                 settings.executor(), locks.renew(new LockKey(checked(name), key), aboveZero(lockTimeout)));
     }
 
@@ -278,7 +278,7 @@ public final class LdlmClient implements AutoCloseable {
                 source.thenAccept(LdlmLock::abandon);
             }
         });
-        source.whenComplete((lock, failure) -> Callbacks.run(settings.executor(), () -> {
+        source.whenComplete((lock, failure) -> UserCallbacks.run(settings.executor(), () -> {
             if (failure != null) {
                 target.completeExceptionally(LdlmLocks.unwrapped(failure));
             } else if (!target.deliver(lock)) {

@@ -2,9 +2,9 @@ package io.claviger.ldlm;
 
 import io.claviger.LossReason;
 import io.claviger.ServerAddress;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.RequiredModule;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -34,7 +34,7 @@ public final class LdlmClientBuilder {
     private Optional<Duration> rpcDeadline = Optional.empty();
     private boolean locksOutliveConnection;
     private BiConsumer<LdlmLock, LossReason> onLost = (lock, reason) -> {};
-    private Executor executor = Callbacks.defaultExecutor();
+    private Executor executor = UserCallbacks.defaultExecutor();
 
     LdlmClientBuilder(String address) {
         this.server = ServerAddress.parse(address, DEFAULT_PORT);

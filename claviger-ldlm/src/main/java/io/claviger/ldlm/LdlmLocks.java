@@ -1,12 +1,12 @@
 package io.claviger.ldlm;
 
 import io.claviger.LossReason;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.protocol.ldlm.LockRequest;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.RenewRequest;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.protocol.ldlm.UnlockResponse;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
 import java.util.List;
@@ -262,7 +262,7 @@ final class LdlmLocks {
 
     /** Returns the failure of a future as an exception that can be thrown. */
     static RuntimeException unwrapped(Throwable failure) {
-        Throwable cause = Callbacks.cause(failure);
+        Throwable cause = UserCallbacks.cause(failure);
         return cause instanceof RuntimeException known ? known : new CompletionException(cause);
     }
 

@@ -1,6 +1,6 @@
 package io.claviger.ldlm;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +16,7 @@ final class Waiting {
     /** Waits for a lock. An interrupt cancels the request. */
     static <L extends LdlmLock> L interruptibly(CompletableFuture<L> asked) throws InterruptedException {
         try {
-            return Callbacks.get(asked);
+            return UserCallbacks.get(asked);
         } catch (InterruptedException interrupted) {
             if (!asked.cancel(true)) {
                 asked.thenAccept(LdlmLock::abandon);
@@ -33,7 +33,7 @@ final class Waiting {
      */
     static <T> T seenThrough(CompletableFuture<T> sent) {
         try {
-            return Callbacks.get(sent);
+            return UserCallbacks.get(sent);
         } catch (InterruptedException interrupted) {
             return seenThroughInterrupted(sent);
         } catch (ExecutionException failed) {

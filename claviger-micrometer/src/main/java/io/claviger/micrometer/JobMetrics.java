@@ -1,8 +1,8 @@
 package io.claviger.micrometer;
 
 import io.claviger.LockClient;
-import io.claviger.once.JobGauges;
-import io.claviger.once.JobMetric;
+import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobMetric;
 import io.claviger.once.JobRuns;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;

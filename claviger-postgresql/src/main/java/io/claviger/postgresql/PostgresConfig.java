@@ -6,8 +6,8 @@ import io.claviger.client.ConnectorClients;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.RequiredModule;
+import io.claviger.internal.UrlOptions;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.AddressOptions;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import java.nio.file.Path;
@@ -92,7 +92,7 @@ public final class PostgresConfig {
         Builder builder = new Builder(
                 new UrlSource(parsed, Optional.empty()),
                 RemoteConfig.builder().servers(parsed.hosts().subList(0, 1)));
-        AddressOptions options = parsed.options();
+        UrlOptions options = parsed.options();
         options.file("password-file").ifPresent(builder::passwordFile);
         options.duration("session-ttl").ifPresent(builder::sessionTtl);
         options.duration("connect-timeout").ifPresent(builder::connectTimeout);

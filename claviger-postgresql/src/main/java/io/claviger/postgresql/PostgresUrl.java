@@ -2,7 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.ServerAddress;
 import io.claviger.internal.StrayCharacters;
-import io.claviger.spi.AddressOptions;
+import io.claviger.internal.UrlOptions;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,11 +26,7 @@ import org.postgresql.PGProperty;
  * @param options Claviger's own options
  */
 record PostgresUrl(
-        List<ServerAddress> hosts,
-        String dbname,
-        Map<String, String> properties,
-        AddressOptions options,
-        LibpqTls tls) {
+        List<ServerAddress> hosts, String dbname, Map<String, String> properties, UrlOptions options, LibpqTls tls) {
     private static final int DEFAULT_PORT = 5432;
     private static final String FORM = "postgresql://USER@HOST:PORT/DATABASE?OPTION=VALUE";
     private static final Pattern START = Pattern.compile("(jdbc:postgresql|postgresql|postgres)://");
@@ -95,7 +91,7 @@ record PostgresUrl(
                 .map(port -> port.group(1))
                 .collect(Collectors.joining(","));
         String written = values.getOrDefault("host", "");
-        AddressOptions options = readQuery(placeAndQuery.length == 1 ? "" : placeAndQuery[1], jdbc, values);
+        UrlOptions options = readQuery(placeAndQuery.length == 1 ? "" : placeAndQuery[1], jdbc, values);
         if (!jdbc) {
             boolean otherHost = !written.equals(values.get("host"));
             boolean contradicts = values.containsKey("port")
@@ -147,7 +143,7 @@ record PostgresUrl(
         complete(values, "dbname", hostsAndDatabase.length == 1 ? "" : decode(hostsAndDatabase[1]));
     }
 
-    private static AddressOptions readQuery(String query, boolean jdbc, Map<String, String> values) {
+    private static UrlOptions readQuery(String query, boolean jdbc, Map<String, String> values) {
         boolean hasPlugIn = jdbc && PLUG_IN.matcher(query).find();
         StringJoiner own = new StringJoiner("&");
         boolean maySpill = query.contains("@");
@@ -179,7 +175,7 @@ record PostgresUrl(
             }
             maySpill |= name.endsWith("password");
         }
-        return own.length() == 0 ? AddressOptions.none() : AddressOptions.parse(own.toString(), "a database", OPTIONS);
+        return own.length() == 0 ? UrlOptions.none() : UrlOptions.parse(own.toString(), "a database", OPTIONS);
     }
 
     /** Behind a wrong separator, the password would become a part of a name that messages show, such as that of the database. */

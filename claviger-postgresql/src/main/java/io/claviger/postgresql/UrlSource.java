@@ -1,8 +1,8 @@
 package io.claviger.postgresql;
 
 import io.claviger.ServerAddress;
-import io.claviger.client.PasswordFile;
 import io.claviger.internal.ConnectFailure;
+import io.claviger.tls.PasswordFile;
 import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;

@@ -1,6 +1,6 @@
 package io.claviger.server;
 
-import io.claviger.server.security.Places;
+import io.claviger.server.limits.Places;
 import io.claviger.server.security.Security;
 import java.nio.file.Path;
 import java.util.Optional;

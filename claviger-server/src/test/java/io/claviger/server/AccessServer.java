@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.AccessRules;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Limits;
 import io.claviger.server.durable.DiskFaults;
 import io.claviger.server.durable.Recovery;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Shortage;
 import java.net.InetSocketAddress;

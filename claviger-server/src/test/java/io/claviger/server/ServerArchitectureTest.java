@@ -3,6 +3,7 @@ package io.claviger.server;
 import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -13,6 +14,9 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.MemoryPlan;
+import io.claviger.server.limits.Places;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,6 +36,7 @@ class ServerArchitectureTest {
             "metrics",
             "sequencer",
             "net security log",
+            "limits",
             "access");
 
     private static final DescribedPredicate<JavaClass> SETTINGS = belongToAnyOf(
@@ -76,6 +81,16 @@ class ServerArchitectureTest {
                 .mayOnlyBeAccessedByLayers("cluster")
                 .whereLayer("raft")
                 .mayOnlyBeAccessedByLayers("cluster", "survey")
+                .check(SERVER);
+    }
+
+    @Test
+    void theLimitsOfMemoryAndConnectionsHaveAPackageOfTheirOwn() {
+        classes()
+                .that()
+                .belongToAnyOf(MemoryPlan.class, Places.class, Backlog.class)
+                .should()
+                .resideInAPackage(ROOT + ".limits")
                 .check(SERVER);
     }
 

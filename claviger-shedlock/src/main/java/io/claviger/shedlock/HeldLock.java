@@ -1,6 +1,6 @@
 package io.claviger.shedlock;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class HeldLock implements SimpleLock {
         Duration atMost = config.getLockAtMostFor();
         Runnable expire = () -> {
             hold.expire();
-            Callbacks.run(backend.executor(), () -> job.overran(atMost));
+            UserCallbacks.run(backend.executor(), () -> job.overran(atMost));
         };
         this.end = backend.time().schedule(expire, atMost.toNanos());
     }

@@ -3,7 +3,7 @@ package io.claviger.shedlock;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +66,7 @@ final class ParkedHold implements Hold {
     @Override
     public void release(Duration rest) {
         if (!ending.compareAndSet(false, true)) {
-            Callbacks.join(ended.completeOnTimeout(null, TIMER_WAIT_SECONDS, TimeUnit.SECONDS));
+            UserCallbacks.join(ended.completeOnTimeout(null, TIMER_WAIT_SECONDS, TimeUnit.SECONDS));
             return;
         }
         try {

@@ -5,10 +5,10 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.Candidates;
 import io.claviger.internal.ClientLabel;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
+import io.claviger.internal.holds.LockedTaskRunner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -126,7 +126,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
                 CompletableFuture.anyOf(request, stopping).join();
             } catch (CompletionException refused) {
                 LOG.warn("no campaign for '" + role.name() + "': "
-                        + Callbacks.cause(refused).getMessage());
+                        + UserCallbacks.cause(refused).getMessage());
                 pause();
                 return;
             }
@@ -145,7 +145,7 @@ public final class ClavigerLeaderInitiator implements SmartLifecycle, Applicatio
             // The warning does not wait for the listeners, which may ignore the interrupt or fail because of it.
             lease.onLost(reason -> LOG.warn("lost the leadership of '" + role.name() + "': " + reason));
             try {
-                LockedRun.run(lease, held -> {
+                LockedTaskRunner.run(lease, held -> {
                     events.publishEvent(new OnGrantedEvent(ClavigerLeaderInitiator.this, term, role.name()));
                     CompletableFuture.anyOf(stopping, term.end).get();
                 });

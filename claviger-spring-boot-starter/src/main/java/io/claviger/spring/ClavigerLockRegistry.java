@@ -4,10 +4,11 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
-import io.claviger.internal.LockPart;
-import io.claviger.internal.SharedLease;
-import io.claviger.internal.ThreadHolds;
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockTargets;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHolds;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.HashSet;
@@ -115,7 +116,7 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
         private <E extends Exception> boolean take(Optional<Duration> timeToLive, Request<E> request) throws E {
             leaveExpired();
             RegistryHold.Key key = new RegistryHold.Key(ClavigerLockRegistry.this, name);
-            LockPart wanted = part(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
+            LockTarget wanted = part(client.lock(name, LockOptions.DEFAULT), LockOptions.DEFAULT);
             List<RegistryHold> own = ThreadHolds.find(
                     RegistryHold.class, hold -> hold.key().equals(key) && hold.isOf(wanted) && !hold.hasExpired());
             RegistryHold newest = own.isEmpty() ? null : own.get(own.size() - 1);
@@ -135,12 +136,13 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
                 throws E {
             LockOptions options = timeToLive.map(LockOptions::manualLease).orElse(LockOptions.DEFAULT);
             io.claviger.DistributedLock lock = client.lock(name, options);
-            LockPart part = part(lock, options);
+            LockTarget part = part(lock, options);
             return request.send(lock).map(lease -> new SharedLease(lease, part));
         }
 
-        private LockPart part(io.claviger.DistributedLock lock, LockOptions options) {
-            return LockPart.of(lock).orElseGet(() -> new LockPart(client, lock.name(), 1, 1, options));
+        private LockTarget part(io.claviger.DistributedLock lock, LockOptions options) {
+            return LockTargets.of(lock)
+                    .orElseGet(() -> new LockTarget(new ClientNamespace(client), lock.name(), 1, 1, options));
         }
 
         @Override
@@ -154,8 +156,8 @@ public final class ClavigerLockRegistry implements RenewableLockRegistry<Distrib
         }
 
         private static Optional<Lease> acquireUninterruptibly(io.claviger.DistributedLock lock) {
-            ThreadHolds.checkWait(lock);
-            return Optional.of(Callbacks.join(lock.acquireAsync()));
+            LockTargets.checkWait(lock);
+            return Optional.of(UserCallbacks.join(lock.acquireAsync()));
         }
 
         @Override

@@ -5,8 +5,8 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.internal.ConnectFailure;
 import io.claviger.internal.Passwords;
+import io.claviger.internal.UrlOptions;
 import io.claviger.postgresql.PostgresConfig;
-import io.claviger.spi.AddressOptions;
 import java.util.List;
 import javax.sql.DataSource;
 import org.apache.commons.logging.Log;
@@ -71,9 +71,9 @@ final class DatabaseClient {
     /** Reads {@code BEAN?OPTION=VALUE}, in which both parts are optional. */
     private static PostgresConfig.Builder ofDataSource(String address, ConfigurableListableBeanFactory beans) {
         String[] beanAndQuery = address.split("\\?", 2);
-        AddressOptions options = beanAndQuery.length == 1
-                ? AddressOptions.none()
-                : AddressOptions.parse(beanAndQuery[1], "a data source", OPTIONS);
+        UrlOptions options = beanAndQuery.length == 1
+                ? UrlOptions.none()
+                : UrlOptions.parse(beanAndQuery[1], "a data source", OPTIONS);
         int connections = options.flag("listen").orElse(true) ? 2 : 1;
         DataSource pool = ApplicationDataSource.find(beanAndQuery[0], connections, beans);
         PostgresConfig.Builder config = PostgresConfig.of(pool).toBuilder();

@@ -1,12 +1,12 @@
 package io.claviger.spring;
 
-import io.claviger.internal.SharedLease;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.SharedLease;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStart;
 import io.claviger.once.Once;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -241,7 +241,7 @@ final class JobCall {
         transaction.thenCompose(this::recordOutcome).exceptionally(failure -> {
             LOG.warn(
                     "the success of " + attempt() + " is not recorded, so the job may run again",
-                    Callbacks.cause(failure));
+                    UserCallbacks.cause(failure));
             return null;
         });
         return CompletableFuture.completedFuture(null);

@@ -1,6 +1,6 @@
 package io.claviger.spring;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -78,13 +78,13 @@ final class JobTransactions implements MethodInterceptor {
         @Override
         public void savepointRollback(Object savepoint) {
             if (!laterSavepoints.contains(savepoint)) {
-                Callbacks.join(transaction.ended(false));
+                UserCallbacks.join(transaction.ended(false));
             }
         }
 
         @Override
         public void afterCompletion(int status) {
-            Callbacks.join(transaction.ended(status == STATUS_COMMITTED));
+            UserCallbacks.join(transaction.ended(status == STATUS_COMMITTED));
         }
     }
 }

@@ -2,9 +2,9 @@ package io.claviger.spring;
 
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
-import io.claviger.internal.LockPart;
-import io.claviger.internal.SharedLease;
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.SharedLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +18,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class LeaseTurns {
     private record Waiter(
-            LockPart part, CompletableFuture<Optional<SharedLease>> turn, CompletableFuture<Void> withdrawn) {}
+            LockTarget part, CompletableFuture<Optional<SharedLease>> turn, CompletableFuture<Void> withdrawn) {}
 
     private final Queue<SharedLease> idle = new ConcurrentLinkedQueue<>();
     private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
@@ -27,7 +27,7 @@ final class LeaseTurns {
      * Returns a share of an idle lease or a new grant, whichever comes first. The result is empty if the timeout
      * has passed. Cancelling the future withdraws the request.
      */
-    CompletableFuture<Optional<SharedLease>> take(LockPart part, DistributedLock lock, Optional<Duration> maxWait) {
+    CompletableFuture<Optional<SharedLease>> take(LockTarget part, DistributedLock lock, Optional<Duration> maxWait) {
         CompletableFuture<Optional<SharedLease>> turn = new CompletableFuture<>();
         Waiter waiter = new Waiter(part, turn, new CompletableFuture<>());
         waiters.add(waiter);
@@ -76,7 +76,7 @@ final class LeaseTurns {
         idle.add(shared);
         if (!waiters.isEmpty()) {
             // In this thread, a long queue of calls would fill the stack.
-            Callbacks.defaultExecutor().execute(() -> waiters.forEach(this::serve));
+            UserCallbacks.defaultExecutor().execute(() -> waiters.forEach(this::serve));
         }
     }
 

@@ -1,6 +1,6 @@
 package io.claviger.spring;
 
-import io.claviger.internal.SharedLease;
+import io.claviger.internal.holds.SharedLease;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;

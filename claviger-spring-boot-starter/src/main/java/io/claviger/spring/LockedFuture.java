@@ -3,9 +3,9 @@ package io.claviger.spring;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.internal.SharedLease;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.SharedLease;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class LockedFuture {
                     : new LeaseLostException(lease.name(), reason);
             // The failure tells the work to stop, but hides its end. A revocation and a time limit wait for that end.
             if (!lost.isTimeLimit() && (reason != LossReason.REVOKED || !fits)) {
-                Callbacks.runHere(() -> work.toCompletableFuture().completeExceptionally(lost));
+                UserCallbacks.runHere(() -> work.toCompletableFuture().completeExceptionally(lost));
             }
             result.completeExceptionally(lost);
         });
@@ -50,11 +50,11 @@ final class LockedFuture {
             job.map(attempt -> reported == null ? attempt.succeeded(value) : attempt.failed())
                     .orElseGet(() -> CompletableFuture.completedFuture(null))
                     .whenComplete((recorded, unrecorded) -> {
-                        Callbacks.runHere(shared::close);
+                        UserCallbacks.runHere(shared::close);
                         if (reported != null) {
                             result.completeExceptionally(reported);
                         } else if (unrecorded != null) {
-                            result.completeExceptionally(Callbacks.cause(unrecorded));
+                            result.completeExceptionally(UserCallbacks.cause(unrecorded));
                         } else {
                             result.complete(value);
                         }
@@ -65,7 +65,7 @@ final class LockedFuture {
 
     private static @Nullable Throwable lossOr(Lease lease, @Nullable Throwable failure) {
         try {
-            LockedRun.throwIfLost(lease);
+            LeaseLoss.throwIfLost(lease);
             return failure;
         } catch (LeaseLostException lost) {
             return lost;

@@ -4,8 +4,8 @@ import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.internal.SharedLease;
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.SharedLease;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.time.Duration;
 import java.util.Optional;
@@ -82,7 +82,7 @@ final class LockedInterceptor implements MethodInterceptor {
             return skipped(job.orElseThrow(), call);
         }
         if (scheduled.filter(StandBy::isWithdrawn).isPresent()) {
-            Callbacks.join(job.orElseThrow().notStarted());
+            UserCallbacks.join(job.orElseThrow().notStarted());
             shared.closeUnused();
             return skipped(job.orElseThrow(), call);
         }
@@ -114,7 +114,7 @@ final class LockedInterceptor implements MethodInterceptor {
     }
 
     private static @Nullable Object notGranted(LockRequest request, Optional<JobCall> job, ProxyMethodInvocation call) {
-        if (Callbacks.join(request.method().isDoneWithoutLock(job))) {
+        if (UserCallbacks.join(request.method().isDoneWithoutLock(job))) {
             return job.orElseThrow().earlierResult();
         }
         Object placeholder = request.method().notGranted(request.lock().name());
@@ -128,7 +128,7 @@ final class LockedInterceptor implements MethodInterceptor {
     /** Returns whether the method must run. If not, or if this throws, the caller's share is given up. */
     private static boolean begin(JobCall job, SharedLease shared, boolean isNested) {
         try {
-            Callbacks.join(job.begin(shared));
+            UserCallbacks.join(job.begin(shared));
             return job.isAttempt();
         } finally {
             if (!job.isAttempt()) {
@@ -148,11 +148,11 @@ final class LockedInterceptor implements MethodInterceptor {
             }
             result = work.call();
         } catch (Exception | Error failure) {
-            Callbacks.join(job.failed());
+            UserCallbacks.join(job.failed());
             throw failure;
         }
         if (!(result instanceof CompletionStage)) {
-            Callbacks.join(job.succeeded(result));
+            UserCallbacks.join(job.succeeded(result));
         }
         return result;
     }

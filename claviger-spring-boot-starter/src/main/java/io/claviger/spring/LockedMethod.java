@@ -5,8 +5,9 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.engine.Limits;
 import io.claviger.internal.Durations;
-import io.claviger.internal.LockPart;
 import io.claviger.internal.StrayCharacters;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockTargets;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -208,10 +209,11 @@ final class LockedMethod {
         }
     }
 
-    private LockPart part(LockClient client, DistributedLock lock) {
+    private LockTarget part(LockClient client, DistributedLock lock) {
         int capacity = settings.mode() == Locked.Mode.EXCLUSIVE ? settings.capacity() : Limits.READ_WRITE_CAPACITY;
         int permits = settings.mode() == Locked.Mode.WRITE ? capacity : settings.permits();
-        return LockPart.of(lock).orElseGet(() -> new LockPart(client, lock.name(), permits, capacity, options));
+        return LockTargets.of(lock)
+                .orElseGet(() -> new LockTarget(new ClientNamespace(client), lock.name(), permits, capacity, options));
     }
 
     private DistributedLock lock(LockClient client, String called) {

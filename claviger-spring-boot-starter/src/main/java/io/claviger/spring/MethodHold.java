@@ -1,11 +1,11 @@
 package io.claviger.spring;
 
 import io.claviger.LossReason;
-import io.claviger.internal.LockPart;
-import io.claviger.internal.SharedLease;
-import io.claviger.internal.ThreadHold;
-import io.claviger.internal.ThreadHolds;
-import io.claviger.spi.LockedRun;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.LockedTaskRunner;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHold;
+import io.claviger.internal.holds.ThreadHolds;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -26,7 +26,7 @@ final class MethodHold extends ThreadHold {
     }
 
     /** Like {@link ThreadHolds#share}, after the check against the thread's other locks from Spring. */
-    static Optional<SharedLease> share(LockPart wanted) {
+    static Optional<SharedLease> share(LockTarget wanted) {
         ThreadHolds.find(
                         wanted,
                         ThreadHold.class,
@@ -46,7 +46,7 @@ final class MethodHold extends ThreadHold {
         }
         interruptsOnLoss = true;
         try {
-            return LockedRun.call(lease(), this::listen, held -> method.call());
+            return LockedTaskRunner.call(lease(), this::listen, held -> method.call());
         } finally {
             interruptsOnLoss = false;
             stopListening.run();

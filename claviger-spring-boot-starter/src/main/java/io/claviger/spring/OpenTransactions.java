@@ -1,8 +1,8 @@
 package io.claviger.spring;
 
 import io.claviger.CurrentLeases;
-import io.claviger.internal.ThreadHolds;
-import io.claviger.spi.LockedRun;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.internal.holds.ThreadHolds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class OpenTransactions {
 
     /** Throws a {@link io.claviger.LeaseLostException} if a lock is lost under which a transaction has run. */
     static void throwIfLost(Object transaction) {
-        CurrentLeases.get().forEach(LockedRun::throwIfLost);
+        CurrentLeases.get().forEach(LeaseLoss::throwIfLost);
         for (RegistryHold hold : OF_THREAD.get().getOrDefault(transaction, List.of())) {
             if (hold.guardsTransactions()) {
                 hold.throwIfEnded();

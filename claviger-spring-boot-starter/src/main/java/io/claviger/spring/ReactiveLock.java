@@ -3,11 +3,12 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LossReason;
-import io.claviger.internal.LockPart;
-import io.claviger.internal.SharedLease;
-import io.claviger.internal.ThreadHold;
-import io.claviger.spi.Callbacks;
-import io.claviger.spi.LockedRun;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockNamespace;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHold;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,14 +38,14 @@ final class ReactiveLock {
     }
 
     /** The key of the {@link LeaseTurns} of a name in a subscriber's context or a transaction. */
-    private record Turns(Object client, String name) {}
+    private record Turns(LockNamespace namespace, String name) {}
 
     /** The call whose caller has cancelled it from the signal that this thread delivers. */
     private static final ThreadLocal<@Nullable ReactiveLock> STOPPING = new ThreadLocal<>();
 
     private final LockedMethod method;
     private final DistributedLock lock;
-    private final LockPart part;
+    private final LockTarget part;
     private final Optional<JobCall> job;
     private final Optional<StandBy> scheduled;
     private final Body body;
@@ -106,7 +107,7 @@ final class ReactiveLock {
     }
 
     private Flux<Object> start(ContextView caller) {
-        Turns key = new Turns(part.client(), part.name());
+        Turns key = new Turns(part.namespace(), part.name());
         Optional<LeaseTurns> enclosing = caller.getOrEmpty(key);
         LeaseTurns turns = enclosing.orElseGet(
                 () -> LockedInterceptor.HAS_TRANSACTIONS ? ReactiveTransactions.turns(caller, key) : new LeaseTurns());
@@ -168,7 +169,7 @@ final class ReactiveLock {
             if (failure == null) {
                 granted.complete(held);
             } else if (!work.isCancelled()) {
-                granted.completeExceptionally(Callbacks.cause(failure));
+                granted.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
     }
@@ -190,7 +191,9 @@ final class ReactiveLock {
 
     /** A scheduled call then ends without an attempt, and its stand-by asks again. */
     private CompletableFuture<Void> unlessOutlasted(Throwable failure) {
-        return scheduled.filter(wait -> wait.outlasts(Callbacks.cause(failure))).isPresent()
+        return scheduled
+                        .filter(wait -> wait.outlasts(UserCallbacks.cause(failure)))
+                        .isPresent()
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(failure);
     }
@@ -207,7 +210,7 @@ final class ReactiveLock {
             return job.get().failed();
         }
         return job.get().succeeded(lastValue).exceptionally(failure -> {
-            unrecorded = Callbacks.cause(failure);
+            unrecorded = UserCallbacks.cause(failure);
             return null;
         });
     }
@@ -217,7 +220,7 @@ final class ReactiveLock {
         // Closing an unused lease blocks, and this may be the thread of an event loop.
         return begun
                 ? shared.closeAsync()
-                : CompletableFuture.runAsync(shared::closeUnused, Callbacks.defaultExecutor());
+                : CompletableFuture.runAsync(shared::closeUnused, UserCallbacks.defaultExecutor());
     }
 
     /** Delays the last signal until the release. After a loss, the work may still run, and the error cannot wait. */
@@ -237,7 +240,7 @@ final class ReactiveLock {
                 Context context = caller.currentContext()
                         .put(ReactiveWork.class, work)
                         .put(Lease.class, lease)
-                        .put(new Turns(part.client(), part.name()), inner)
+                        .put(new Turns(part.namespace(), part.name()), inner)
                         .putAllMap(job.map(call -> Map.of(JobCall.class, call)).orElse(Map.of()));
                 WorkTracking.run(
                         context,
@@ -252,7 +255,7 @@ final class ReactiveLock {
             });
             sink.onDispose(stopListening::run);
         });
-        return called.takeUntilOther(loss).doOnComplete(() -> LockedRun.throwIfLost(lease));
+        return called.takeUntilOther(loss).doOnComplete(() -> LeaseLoss.throwIfLost(lease));
     }
 
     private Flux<Object> call(ContextView context, SharedLease shared, Consumer<SharedLease> transaction) {

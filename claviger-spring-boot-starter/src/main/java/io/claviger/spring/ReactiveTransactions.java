@@ -1,8 +1,8 @@
 package io.claviger.spring;
 
 import io.claviger.Lease;
-import io.claviger.internal.SharedLease;
-import io.claviger.spi.LockedRun;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.internal.holds.SharedLease;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -108,7 +108,7 @@ final class ReactiveTransactions {
 
         @Override
         public Mono<Void> beforeCommit(boolean readOnly) {
-            return Mono.fromRunnable(() -> kept(false).ifPresent(shared -> LockedRun.throwIfLost(shared.lease())));
+            return Mono.fromRunnable(() -> kept(false).ifPresent(shared -> LeaseLoss.throwIfLost(shared.lease())));
         }
 
         @Override
@@ -138,7 +138,7 @@ final class ReactiveTransactions {
         public Mono<Void> beforeCommit(boolean readOnly) {
             return Mono.fromRunnable(() -> {
                 if (enter()) {
-                    LockedRun.throwIfLost(lease);
+                    LeaseLoss.throwIfLost(lease);
                 } else if (work.isCancelled()) {
                     throw new CancellationException("the call under the lock '" + lease.name() + "' was cancelled");
                 }

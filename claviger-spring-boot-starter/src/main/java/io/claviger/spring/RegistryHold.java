@@ -2,12 +2,12 @@ package io.claviger.spring;
 
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.internal.LockPart;
-import io.claviger.internal.SharedLease;
-import io.claviger.internal.ThreadHold;
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.UserCallbacks;
+import io.claviger.internal.holds.LockTarget;
+import io.claviger.internal.holds.SharedLease;
+import io.claviger.internal.holds.ThreadHold;
 import io.claviger.spi.LockBackend;
-import io.claviger.spi.LockedRun;
 import io.claviger.spi.TimeSource;
 import io.claviger.spi.Validity;
 import java.time.Duration;
@@ -23,7 +23,7 @@ final class RegistryHold extends ThreadHold {
     record Key(ClavigerLockRegistry registry, String name) {}
 
     private final Key key;
-    private final LockPart requested;
+    private final LockTarget requested;
     private final SharedLease shared;
     private final LockBackend backend;
     private final AtomicBoolean left = new AtomicBoolean();
@@ -38,7 +38,8 @@ final class RegistryHold extends ThreadHold {
     private long timerEndNanos;
 
     /** Takes over a share of a lease. */
-    RegistryHold(Key key, LockPart requested, SharedLease shared, Optional<Duration> timeToLive, LockBackend backend) {
+    RegistryHold(
+            Key key, LockTarget requested, SharedLease shared, Optional<Duration> timeToLive, LockBackend backend) {
         super(shared);
         this.key = key;
         this.requested = requested;
@@ -75,7 +76,7 @@ final class RegistryHold extends ThreadHold {
         stopTimer();
         long nanos = TimeUnit.NANOSECONDS.convert(length);
         timerEndNanos = backend.time().nanoTime() + nanos;
-        timer = backend.time().schedule(() -> Callbacks.run(backend.executor(), this::leave), nanos);
+        timer = backend.time().schedule(() -> UserCallbacks.run(backend.executor(), this::leave), nanos);
     }
 
     private void stopTimer() {
@@ -89,7 +90,7 @@ final class RegistryHold extends ThreadHold {
     }
 
     /** Returns whether this is a hold of a lock. A client may map one key to several locks, such as one per tenant. */
-    boolean isOf(LockPart lock) {
+    boolean isOf(LockTarget lock) {
         return requested.isOfSameLock(lock);
     }
 
@@ -115,7 +116,7 @@ final class RegistryHold extends ThreadHold {
 
     /** Counts a nested call. It can lengthen the time to live, but not shorten it. */
     void enter(Optional<Duration> wanted) {
-        LockedRun.throwIfLost(lease());
+        LeaseLoss.throwIfLost(lease());
         Duration rest = timer == null
                 ? lease().validity()
                 : Duration.ofNanos(timerEndNanos - backend.time().nanoTime());
@@ -165,7 +166,7 @@ final class RegistryHold extends ThreadHold {
             } else if (shared.leave()) {
                 lease().release();
             } else {
-                LockedRun.throwIfLost(lease());
+                LeaseLoss.throwIfLost(lease());
             }
         } catch (LeaseLostException lost) {
             throw new ConcurrentModificationException(

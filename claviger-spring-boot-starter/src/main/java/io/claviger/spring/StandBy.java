@@ -3,8 +3,8 @@ package io.claviger.spring;
 import io.claviger.ClavigerException;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.once.Outage;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
 import java.util.Optional;
@@ -120,7 +120,7 @@ final class StandBy {
         }
         Throwable failed = failure;
         if (failed != null) {
-            return Callbacks.join(CompletableFuture.failedFuture(failed));
+            return UserCallbacks.join(CompletableFuture.failedFuture(failed));
         }
         Optional<Lease> handed = takeOffer();
         if (handed.filter(lease -> lease.isValid() && !isWithdrawn()).isPresent()) {
@@ -138,7 +138,7 @@ final class StandBy {
         boolean waits = false;
         try {
             DistributedLock lock = request.lock();
-            Optional<Lease> granted = Callbacks.join(cancellable(lock.tryAcquireAsync()));
+            Optional<Lease> granted = UserCallbacks.join(cancellable(lock.tryAcquireAsync()));
             if (granted.isEmpty()) {
                 Optional<Duration> left = timeLeft();
                 timedOut = left.filter(Duration::isZero).isPresent();
@@ -173,7 +173,7 @@ final class StandBy {
             if (failed == null) {
                 answered(granted);
             } else {
-                waitFailed(Callbacks.cause(failed));
+                waitFailed(UserCallbacks.cause(failed));
             }
         });
     }
@@ -211,7 +211,7 @@ final class StandBy {
         endsAtShutdown = true;
         backend.time()
                 .schedule(
-                        () -> Callbacks.run(backend.executor(), this::askAgain),
+                        () -> UserCallbacks.run(backend.executor(), this::askAgain),
                         pause.get().toNanos());
         return true;
     }
@@ -249,7 +249,7 @@ final class StandBy {
     private void answered(Optional<Lease> granted) {
         CompletableFuture<Boolean> succeeded =
                 CompletableFuture.completedFuture(job).thenCompose(JobCall::hasSucceeded);
-        Callbacks.whenDone(backend.executor(), succeeded.exceptionally(unread -> false), (isDone, never) -> {
+        UserCallbacks.whenDone(backend.executor(), succeeded.exceptionally(unread -> false), (isDone, never) -> {
             if (granted.isPresent() && !isDone) {
                 offer(granted.get());
             } else {
@@ -267,7 +267,7 @@ final class StandBy {
             offered = Optional.of(lease);
         }
         backend.time()
-                .schedule(() -> Callbacks.run(backend.executor(), () -> giveBack(lease)), HANDOVER_TIME.toNanos());
+                .schedule(() -> UserCallbacks.run(backend.executor(), () -> giveBack(lease)), HANDOVER_TIME.toNanos());
     }
 
     /** The task stays in the scheduler's queue, and asks for the lock when its turn comes. */

@@ -1,6 +1,6 @@
 package io.claviger.spring;
 
-import io.claviger.spi.GrantFuture;
+import io.claviger.backend.GrantFuture;
 import java.lang.reflect.Field;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -9,7 +9,7 @@ import io.claviger.LockClient;
 import io.claviger.engine.Command;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalSpace;
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Gen;
 import io.claviger.testkit.Property;
@@ -54,7 +54,7 @@ class LockFollowsWorkTest {
 
     private final LockClient probe = LockClient.connect("local:");
     private final LocalSpace space = new LocalSpace(probe.backend().time(), 1, 1);
-    private final LockClient client = LockClient.over(new LocalBackend(space, Callbacks.defaultExecutor(), () -> {}));
+    private final LockClient client = LockClient.over(new LocalBackend(space, UserCallbacks.defaultExecutor(), () -> {}));
     private final AnnotationConfigApplicationContext context = LockedBeans.start(client, Orders.class);
     private final Orders orders = context.getBean(Orders.class);
     private final AtomicInteger working = new AtomicInteger();
@@ -277,7 +277,7 @@ class LockFollowsWorkTest {
 
         Call fails = new Call();
         next = fails.start(kind)
-                .exceptionally(failure -> Callbacks.cause(failure).getMessage() + " " + orders.ifFree());
+                .exceptionally(failure -> UserCallbacks.cause(failure).getMessage() + " " + orders.ifFree());
         fails.gate.completeExceptionally(new IllegalStateException("failed"));
         assertThat(next.join()).isEqualTo("failed ran");
     }

@@ -2,10 +2,10 @@ package io.claviger.test;
 
 import io.claviger.LockClient;
 import io.claviger.LossReason;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.LockView;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalSpace;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -164,7 +164,7 @@ public final class TestLocks implements BeforeEachCallback, AfterEachCallback {
         if (Thread.holdsLock(this)) {
             callback.run();
         } else {
-            Callbacks.defaultExecutor().execute(callback);
+            UserCallbacks.defaultExecutor().execute(callback);
         }
     }
 

@@ -3,8 +3,8 @@ package io.claviger.testkit;
 import io.claviger.Capability;
 import io.claviger.Holder;
 import io.claviger.Lease;
+import io.claviger.backend.EncodedHandOff;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.HandOffText;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
@@ -64,7 +64,7 @@ final class DelayedBackend implements LockBackend {
     @Override
     public CompletableFuture<Lease> adopt(String text) {
         // An invalid text is rejected before anything is sent.
-        HandOffText.decode(text);
+        EncodedHandOff.decode(text);
         CompletableFuture<Lease> outcome = new CompletableFuture<>();
         requests.send(() -> near.adopt(text)
                 .whenComplete((lease, failure) -> answers.send(() -> {

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.AttemptsExhaustedException;
 import io.claviger.Lease;
 import io.claviger.NotHoldingException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
 import io.claviger.local.LocalSpace;
 import io.claviger.once.Attempt;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Once;
-import io.claviger.spi.Callbacks;
 import io.claviger.test.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,7 +142,7 @@ class OnceSchedulesTest {
         private void checkEnd(Host host) {
             assertThat(host.end).isDone();
             Object outcome = host.end
-                    .handle((value, failure) -> failure == null ? value : (Object) Callbacks.cause(failure))
+                    .handle((value, failure) -> failure == null ? value : (Object) UserCallbacks.cause(failure))
                     .join();
             if (outcome instanceof AttemptsExhaustedException used) {
                 assertThat(used.run().attempts()).isEqualTo(ATTEMPTS);

@@ -6,10 +6,10 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockOptions;
 import io.claviger.PoolLease;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
 import io.claviger.engine.LockView;
 import io.claviger.local.LocalSpace;
-import io.claviger.spi.Callbacks;
 import io.claviger.test.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -96,7 +96,7 @@ class PoolSchedulesTest {
                 Throwable failure =
                         asked.get().handle((lease, failed) -> failed).join();
                 if (failure != null) {
-                    assertThat(Callbacks.cause(failure))
+                    assertThat(UserCallbacks.cause(failure))
                             .isInstanceOfAny(
                                     CancellationException.class, RejectedException.class, LeaseLostException.class);
                 }

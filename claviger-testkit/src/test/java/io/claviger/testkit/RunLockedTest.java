@@ -9,9 +9,9 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.LossReason;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalSpace;
-import io.claviger.spi.Callbacks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -181,7 +181,8 @@ class RunLockedTest {
 
     @Test
     void theListenersOfALostLeaseHaveReturnedBeforeTheCallerContinues() {
-        LockClient withThreads = LockClient.over(new LocalBackend(locks.space, Callbacks.defaultExecutor(), () -> {}));
+        LockClient withThreads =
+                LockClient.over(new LocalBackend(locks.space, UserCallbacks.defaultExecutor(), () -> {}));
         Thread caller = Thread.currentThread();
         AtomicBoolean returned = new AtomicBoolean();
         assertThatThrownBy(() -> withThreads.runLocked(NAME, lease -> {

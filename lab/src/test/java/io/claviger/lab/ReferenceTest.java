@@ -3,7 +3,7 @@ package io.claviger.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.LdlmConfig;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;

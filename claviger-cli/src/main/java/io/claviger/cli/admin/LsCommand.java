@@ -1,5 +1,6 @@
 package io.claviger.cli.admin;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
@@ -15,7 +16,6 @@ import io.claviger.cli.output.Table.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.LockPage;
-import io.claviger.spi.Callbacks;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -80,7 +80,7 @@ public final class LsCommand extends AdminCommand {
             CompletableFuture<LockPage> next =
                     CompletableFuture.supplyAsync(() -> admin.locks(prefix, last, RemoteAdmin.MAX_PAGE));
             page.locks().forEach(print);
-            page = Callbacks.join(next);
+            page = UserCallbacks.join(next);
         }
         page.locks().forEach(print);
     }

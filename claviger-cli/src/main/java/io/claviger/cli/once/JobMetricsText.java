@@ -1,7 +1,7 @@
 package io.claviger.cli.once;
 
-import io.claviger.once.JobGauges;
-import io.claviger.once.JobMetric;
+import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobMetric;
 import io.claviger.once.JobStatus;
 import java.io.PrintWriter;
 import java.util.List;

@@ -3,13 +3,13 @@ package io.claviger.cli.run;
 import io.claviger.ClavigerException;
 import io.claviger.Lease;
 import io.claviger.LockClient;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStart;
 import io.claviger.once.Once;
 import io.claviger.once.Outage;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -83,18 +83,18 @@ final class StartedJob {
 
     /** Records that the command could not start. <b>Blocks</b> for 10 s at most. */
     void failed(LockClient client, String why, int status) {
-        Callbacks.join(on(client).start().failed(why, status));
+        UserCallbacks.join(on(client).start().failed(why, status));
     }
 
     /** Records that the lock was not granted. <b>Blocks</b> for 20 s at most. */
     void gaveUp() {
-        Callbacks.join(start().gaveUp());
+        UserCallbacks.join(start().gaveUp());
     }
 
     /** Returns the success of the key, if that is known. <b>Blocks</b> for the record, and needs no lock. */
     Optional<JobRun> findSuccess() {
         try {
-            return Callbacks.join(job().findSuccess()).map(Once.Done::run);
+            return UserCallbacks.join(job().findSuccess()).map(Once.Done::run);
         } catch (ClavigerException unknown) {
             return Optional.empty();
         }
@@ -110,7 +110,7 @@ final class StartedJob {
                     + (byHand ? "" : ". If a scheduler has started it, give --once-per the same schedule and zone"));
         }
         if (offSchedule && !byHand) {
-            lease.ifPresent(held -> Callbacks.join(start().idled(held)));
+            lease.ifPresent(held -> UserCallbacks.join(start().idled(held)));
         }
     }
 }

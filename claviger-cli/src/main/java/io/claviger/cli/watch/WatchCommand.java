@@ -6,6 +6,7 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.Watch;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
@@ -25,7 +26,6 @@ import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Durations;
 import io.claviger.kv.RecordChange;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -125,7 +125,7 @@ public final class WatchCommand extends CliCommand {
                 throw place.backend()
                         .badUrl("does not support this: " + failed.getCause().getMessage());
             }
-            throw Callbacks.thrown(failed);
+            throw UserCallbacks.thrown(failed);
         }
     }
 

@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.aws;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.aws.Proxies.Proxy;
 import io.claviger.dynamodb.sdk.ProxyException;
-import io.claviger.spi.Callbacks;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -104,7 +104,7 @@ public final class RoutedHttpClient implements SdkAsyncHttpClient {
                 .httpExecutionAttributes(request.httpExecutionAttributes())
                 .build());
         CompletableFuture<Void> named = sent.exceptionallyCompose(failure ->
-                CompletableFuture.failedFuture(new ProxyException(proxy.toString(), Callbacks.cause(failure))));
+                CompletableFuture.failedFuture(new ProxyException(proxy.toString(), UserCallbacks.cause(failure))));
         // The SDK ends a request by failing its future.
         return CompletableFutureUtils.forwardExceptionTo(named, sent);
     }

@@ -5,9 +5,9 @@ import static io.claviger.dynamodb.items.Change.set;
 
 import io.claviger.Capability;
 import io.claviger.LockOptions;
+import io.claviger.backend.EncodedHandOff;
 import io.claviger.engine.Limits;
 import io.claviger.engine.OwnerKey;
-import io.claviger.spi.HandOffText;
 import io.claviger.spi.TimeSource;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -240,7 +240,7 @@ public final class NativeLayout implements Layout {
     }
 
     static String textOf(String name, String ticket, LockOptions options) {
-        return new HandOffText(name, OwnerKey.of(UUID.fromString(ticket)), options).encode();
+        return new EncodedHandOff(name, OwnerKey.of(UUID.fromString(ticket)), options).encode();
     }
 
     @Override
@@ -249,7 +249,7 @@ public final class NativeLayout implements Layout {
     }
 
     static HandOff readText(String text) {
-        HandOffText read = HandOffText.decode(text);
+        EncodedHandOff read = EncodedHandOff.decode(text);
         return new HandOff(read.name(), read.ticket().text(), read.options());
     }
 

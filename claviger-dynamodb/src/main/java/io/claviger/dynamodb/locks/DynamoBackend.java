@@ -6,6 +6,7 @@ import io.claviger.Lease;
 import io.claviger.LockChange;
 import io.claviger.LockOptions;
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Layout;
 import io.claviger.dynamodb.items.Outcome;
@@ -14,7 +15,6 @@ import io.claviger.dynamodb.items.Versions;
 import io.claviger.dynamodb.items.Write;
 import io.claviger.kv.RecordChange;
 import io.claviger.spi.AcquireRequest;
-import io.claviger.spi.Callbacks;
 import io.claviger.spi.ChangeFeed;
 import io.claviger.spi.KeyValueBackend;
 import io.claviger.spi.LockBackend;
@@ -358,7 +358,7 @@ public final class DynamoBackend implements LockBackend {
         event.thenRun(() -> due.complete(null));
         due.thenRun(() -> {
             timer.cancel();
-            Callbacks.runHere(task);
+            UserCallbacks.runHere(task);
         });
     }
 

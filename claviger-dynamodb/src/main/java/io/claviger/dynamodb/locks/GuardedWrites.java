@@ -1,8 +1,8 @@
 package io.claviger.dynamodb.locks;
 
 import io.claviger.RejectedException;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Outcome;
-import io.claviger.spi.Callbacks;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Queue;
@@ -88,7 +88,7 @@ public final class GuardedWrites {
                     if (failure == null) {
                         result.complete(value);
                     } else {
-                        result.completeExceptionally(Callbacks.cause(failure));
+                        result.completeExceptionally(UserCallbacks.cause(failure));
                     }
                     end(turn);
                 })));

@@ -4,6 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
+import io.claviger.backend.EngineErrors;
 import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Holding;
 import io.claviger.dynamodb.items.Outcome;
@@ -15,7 +16,6 @@ import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Rejection;
 import io.claviger.internal.Durations;
-import io.claviger.spi.Refusals;
 import io.claviger.spi.SendTime;
 import io.claviger.spi.TimeSource;
 import java.time.Duration;
@@ -338,7 +338,7 @@ final class LockQueue {
 
     /** Returns the refusal that the engine would give. A table has no sessions, so the session is 0. */
     private static ClavigerException otherCapacity(DynamoRequest head) {
-        return Refusals.of(head.asked, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
+        return EngineErrors.of(head.asked, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
     }
 
     private UnavailableException unavailable(String why) {

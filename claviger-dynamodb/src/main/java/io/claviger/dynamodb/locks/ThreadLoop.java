@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +29,7 @@ public final class ThreadLoop implements Loop {
     public void execute(Runnable task) {
         thread.execute(() -> {
             running = Thread.currentThread();
-            Callbacks.runHere(task);
+            UserCallbacks.runHere(task);
             running = null;
         });
     }

@@ -1,6 +1,6 @@
 package io.claviger.dynamodb.locks;
 
-import io.claviger.spi.Callbacks;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.TimeSource;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,6 +31,6 @@ final class Warnings {
                 return;
             }
         }
-        Callbacks.run(settings.executor(), () -> settings.warnings().accept(text));
+        UserCallbacks.run(settings.executor(), () -> settings.warnings().accept(text));
     }
 }

@@ -1,9 +1,9 @@
 package io.claviger.dynamodb.sdk;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Outcome;
 import io.claviger.dynamodb.items.Outcome.Kind;
 import io.claviger.dynamodb.items.Outcome.Problem;
-import io.claviger.spi.Callbacks;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,7 +52,7 @@ public final class SdkFailures {
 
     public static Outcome.Failed failed(Throwable wrapped, String table) {
         if (isMissingTable(wrapped)) {
-            return refused(Callbacks.cause(wrapped), "there is no table '" + table + "'");
+            return refused(UserCallbacks.cause(wrapped), "there is no table '" + table + "'");
         }
         return failedAt(wrapped, "the table '" + table + "'");
     }
@@ -63,7 +63,7 @@ public final class SdkFailures {
      * @param place the name of that part within a sentence
      */
     public static Outcome.Failed failedAt(Throwable wrapped, String place) {
-        Throwable failure = Callbacks.cause(wrapped);
+        Throwable failure = UserCallbacks.cause(wrapped);
         Optional<SignInException> signIn = SignInException.in(failure);
         if (signIn.isPresent()) {
             return signIn.get().isTransient()
@@ -146,6 +146,6 @@ public final class SdkFailures {
 
     /** Whether a request about a table failed because there is no such table. */
     public static boolean isMissingTable(Throwable wrapped) {
-        return Callbacks.cause(wrapped) instanceof ResourceNotFoundException;
+        return UserCallbacks.cause(wrapped) instanceof ResourceNotFoundException;
     }
 }

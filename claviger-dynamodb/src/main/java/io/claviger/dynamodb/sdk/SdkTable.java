@@ -1,5 +1,6 @@
 package io.claviger.dynamodb.sdk;
 
+import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.items.Change;
 import io.claviger.dynamodb.items.DynalockRecord;
 import io.claviger.dynamodb.items.Item;
@@ -11,7 +12,6 @@ import io.claviger.dynamodb.locks.ThreadLoop;
 import io.claviger.kv.ListOptions;
 import io.claviger.kv.ReadConsistency;
 import io.claviger.local.SystemTime;
-import io.claviger.spi.Callbacks;
 import java.time.Duration;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -241,8 +241,8 @@ public final class SdkTable implements Table {
         return hedging.call(timeoutNanos, leftNanos -> {
             boolean closedBefore = closed;
             CompletableFuture<R> asked = send(request, leftNanos);
-            CompletableFuture<Outcome> outcome =
-                    asked.thenApply(reader).exceptionally(failure -> failed(Callbacks.cause(failure), closedBefore));
+            CompletableFuture<Outcome> outcome = asked.thenApply(reader)
+                    .exceptionally(failure -> failed(UserCallbacks.cause(failure), closedBefore));
             // Frees the connection of a copy that is no longer needed.
             outcome.whenComplete((any, cancelled) -> asked.cancel(false));
             return outcome;

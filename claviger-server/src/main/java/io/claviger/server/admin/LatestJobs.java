@@ -1,7 +1,7 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.once.JobGauges;
+import io.claviger.metrics.JobGauges;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
-import io.claviger.once.JobGauges;
-import io.claviger.once.JobMetric;
+import io.claviger.metrics.JobGauges;
+import io.claviger.metrics.JobMetric;
 import io.claviger.server.metrics.LockMeters;
 import io.claviger.server.net.Front;
 import io.claviger.wire.Shortage;

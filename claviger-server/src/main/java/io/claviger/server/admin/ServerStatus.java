@@ -2,8 +2,8 @@ package io.claviger.server.admin;
 
 import io.claviger.engine.LockMachine;
 import io.claviger.server.history.History;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.net.Front;
-import io.claviger.server.security.MemoryPlan;
 import io.claviger.wire.Shortage;
 import java.util.List;
 import java.util.function.BooleanSupplier;

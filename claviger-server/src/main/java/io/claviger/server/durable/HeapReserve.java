@@ -1,6 +1,6 @@
 package io.claviger.server.durable;
 
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import java.lang.ref.SoftReference;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;

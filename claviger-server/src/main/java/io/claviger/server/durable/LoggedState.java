@@ -2,8 +2,8 @@ package io.claviger.server.durable;
 
 import io.claviger.engine.ChangeLog;
 import io.claviger.engine.LockMachine;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.log.ReplicatedLog;
-import io.claviger.server.security.MemoryPlan;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

@@ -11,7 +11,7 @@ import io.claviger.server.access.Caller;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Role;
 import io.claviger.server.history.History;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Admission;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.List;

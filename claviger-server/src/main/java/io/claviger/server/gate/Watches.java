@@ -9,7 +9,7 @@ import io.claviger.engine.SnapshotSize;
 import io.claviger.engine.WatchSnapshot;
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.SharedSnapshots.Subject;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.sequencer.Sequencer;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;

@@ -1,10 +1,10 @@
 package io.claviger.server.grpc;
 
+import io.claviger.server.limits.Dropping;
+import io.claviger.server.limits.Places;
+import io.claviger.server.limits.Places.Place;
 import io.claviger.server.net.Transport;
-import io.claviger.server.security.Dropping;
 import io.claviger.server.security.Guard;
-import io.claviger.server.security.Places;
-import io.claviger.server.security.Places.Place;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.wire.NativeConnection;
 import io.claviger.server.wire.NativeSessions;

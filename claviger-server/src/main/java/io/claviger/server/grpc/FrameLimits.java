@@ -1,6 +1,6 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

@@ -4,7 +4,7 @@ import io.claviger.server.FrontAddress;
 import io.claviger.server.access.Caller;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
-import io.claviger.server.security.Network;
+import io.claviger.server.limits.Network;
 import io.claviger.server.security.PasswordInterceptor;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.ProtocolTexts;

@@ -1,6 +1,6 @@
 package io.claviger.server.grpc;
 
-import io.claviger.server.security.Refusals;
+import io.claviger.server.limits.Refusals;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

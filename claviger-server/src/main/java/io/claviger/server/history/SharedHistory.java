@@ -1,7 +1,7 @@
 package io.claviger.server.history;
 
 import io.claviger.ServerAddress;
-import io.claviger.server.security.RareMessage;
+import io.claviger.server.limits.RareMessage;
 import io.claviger.wire.HistoryEvent;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.claviger.server.http;
 
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.http.HttpHeader;

@@ -1,10 +1,10 @@
 package io.claviger.server.http;
 
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.security.Backlog;
-import io.claviger.server.security.Places;
-import io.claviger.server.security.Places.Place;
-import io.claviger.server.security.Refusals;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.Places;
+import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.Refusals;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.http.HttpException;

@@ -1,6 +1,10 @@
 package io.claviger.server.security;
 
 import io.claviger.server.access.AccessFile;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.MemoryPlan;
+import io.claviger.server.limits.Places;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBufAllocator;

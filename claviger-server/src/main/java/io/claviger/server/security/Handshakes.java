@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.server.limits.Network;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;

@@ -3,6 +3,7 @@ package io.claviger.server.security;
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Caller;
+import io.claviger.server.limits.Places;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;

@@ -1,6 +1,8 @@
 package io.claviger.server.security;
 
 import io.claviger.server.access.Caller;
+import io.claviger.server.limits.Places;
+import io.claviger.server.limits.Refusals;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.grpc.Context;
 import io.grpc.Contexts;

@@ -1,5 +1,6 @@
 package io.claviger.server.security;
 
+import io.claviger.server.limits.Network;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;

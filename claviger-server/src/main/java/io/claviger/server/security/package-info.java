@@ -1,5 +1,5 @@
 /**
- * Protects connections with TLS, passwords, and limits against attacks. Each server has one
+ * Protects connections with TLS and passwords. Each server has one
  * {@link io.claviger.server.security.Guard}, which all fronts share.
  *
  * <p>{@link io.claviger.server.security.Security} and {@link io.claviger.server.security.TrustedProxies} are for users.

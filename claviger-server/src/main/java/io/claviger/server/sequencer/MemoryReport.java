@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
 import io.claviger.engine.Rejection;
-import io.claviger.server.security.RareMessage;
+import io.claviger.server.limits.RareMessage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

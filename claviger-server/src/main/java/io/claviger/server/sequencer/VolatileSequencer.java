@@ -4,7 +4,7 @@ import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockMachine;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.netty.util.concurrent.EventExecutor;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;

@@ -3,10 +3,10 @@ package io.claviger.server.text;
 import static io.claviger.server.text.LineWriter.ascii;
 
 import io.claviger.server.access.Caller;
+import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.Refusals;
-import io.claviger.server.security.RelayedClients;
 import io.netty.channel.Channel;
 import java.util.Optional;
 import java.util.concurrent.Future;

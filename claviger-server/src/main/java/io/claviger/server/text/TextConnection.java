@@ -4,9 +4,9 @@ import static io.claviger.server.text.LineWriter.ascii;
 
 import io.claviger.server.access.Caller;
 import io.claviger.server.gate.Need;
-import io.claviger.server.security.Backlog;
-import io.claviger.server.security.Places.Place;
-import io.claviger.server.security.Refusals;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.Refusals;
 import io.claviger.server.security.TlsEvents;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

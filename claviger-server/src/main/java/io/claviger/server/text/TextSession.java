@@ -7,7 +7,7 @@ import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
 import io.claviger.server.gate.Gate;
-import io.claviger.server.security.Network;
+import io.claviger.server.limits.Network;
 import io.claviger.server.sequencer.CommandBytes;
 import io.claviger.server.sequencer.Sequencer;
 import java.util.Queue;

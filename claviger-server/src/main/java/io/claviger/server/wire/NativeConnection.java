@@ -2,13 +2,13 @@ package io.claviger.server.wire;
 
 import io.claviger.engine.ByteReader;
 import io.claviger.server.access.Caller;
-import io.claviger.server.security.Backlog;
-import io.claviger.server.security.Network;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.Network;
+import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.Refusals;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.security.PasswordCheck;
 import io.claviger.server.security.PasswordCheck.Judgement;
-import io.claviger.server.security.Places.Place;
-import io.claviger.server.security.Refusals;
-import io.claviger.server.security.RelayedClients;
 import io.claviger.server.security.TlsEvents;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.Protocol;

@@ -1,7 +1,7 @@
 package io.claviger.server.wire;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.security.Network;
+import io.claviger.server.limits.Network;
 import java.nio.ByteBuffer;
 
 /** Sends the frames of a {@link NativeStream} to its client. All methods are called on the stream's thread. */

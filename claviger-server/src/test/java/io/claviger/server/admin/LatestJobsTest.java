@@ -2,7 +2,7 @@ package io.claviger.server.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.once.JobGauges;
+import io.claviger.metrics.JobGauges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.claviger.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.security.Backlog;
-import io.claviger.server.security.Backlogs;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.Backlogs;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.embedded.EmbeddedChannel;

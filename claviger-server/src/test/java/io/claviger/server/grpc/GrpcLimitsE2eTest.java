@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.server.ServerConfig;
 import io.claviger.server.TestWait;
-import io.claviger.server.security.Refusals;
+import io.claviger.server.limits.Refusals;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.claviger.server.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.claviger.wire.Protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -9,7 +9,7 @@ import io.claviger.engine.LockMachine;
 import io.claviger.engine.Origin;
 import io.claviger.engine.OwnerKey;
 import io.claviger.engine.SessionKind;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.wire.HistoryEvent;
 import io.claviger.wire.HistoryEvent.Kind;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.claviger.engine.Selection;
 import io.claviger.server.AccessServer;
 import io.claviger.server.TestConnection;
 import io.claviger.server.gate.Commands;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.security.Security;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;

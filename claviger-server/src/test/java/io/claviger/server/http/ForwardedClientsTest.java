@@ -3,7 +3,7 @@ package io.claviger.server.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.ServerConfig;
-import io.claviger.server.security.Places;
+import io.claviger.server.limits.Places;
 import io.claviger.server.security.Security;
 import io.claviger.server.security.TrustedProxies;
 import java.time.Duration;

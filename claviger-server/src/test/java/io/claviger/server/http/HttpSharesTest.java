@@ -5,7 +5,7 @@ import static io.claviger.server.AccessServer.password;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.AccessServer;
-import io.claviger.server.security.MemoryPlan;
+import io.claviger.server.limits.MemoryPlan;
 import io.claviger.server.security.Security;
 import java.io.IOException;
 import java.net.Socket;

@@ -5,7 +5,7 @@ import io.claviger.server.ServerConfig;
 import io.claviger.server.gate.Gate;
 import io.claviger.server.history.History;
 import io.claviger.server.ldlm.LdlmSessions;
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.claviger.server.security.Guard;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.server.sequencer.OwnerKeys;

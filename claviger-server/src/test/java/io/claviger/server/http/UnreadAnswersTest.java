@@ -2,7 +2,7 @@ package io.claviger.server.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.claviger.server.sequencer.VolatileSequencer;
 import java.net.Socket;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.LockResponse;
 import io.claviger.protocol.ldlm.TryLockRequest;
-import io.claviger.server.security.Places.Place;
+import io.claviger.server.limits.Places.Place;
 import io.claviger.tls.BadSecurityFileException;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.access.AccessFile;
 import io.claviger.server.access.Caller;
+import io.claviger.server.limits.Backlog;
+import io.claviger.server.limits.Places;
 import io.claviger.server.security.PasswordCheck.Judgement;
 import io.claviger.server.security.PasswordCheck.Verdict;
 import java.net.InetSocketAddress;

@@ -4,13 +4,13 @@ import io.claviger.Holder;
 import io.claviger.LockChange;
 import io.claviger.LockClient;
 import io.claviger.Watch;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.client.RemoteConfig;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
 import io.claviger.kv.RecordChange;
 import io.claviger.kv.Value;
-import io.claviger.spi.Callbacks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -144,7 +144,7 @@ final class Watchers implements AutoCloseable {
             client.keyValues().entries(PREFIX).forEach(entry -> stored.put(entry.key(), entry.version()));
             compare(
                     stored,
-                    byToken(Callbacks.join(client.backend().holdersByPrefix("", Integer.MAX_VALUE))),
+                    byToken(UserCallbacks.join(client.backend().holdersByPrefix("", Integer.MAX_VALUE))),
                     quietLocks);
         });
         comparing = false;

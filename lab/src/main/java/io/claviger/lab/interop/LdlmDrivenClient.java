@@ -2,6 +2,7 @@ package io.claviger.lab.interop;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.ldlm.LdlmClient;
 import io.claviger.ldlm.LdlmClientBuilder;
 import io.claviger.ldlm.LdlmException;
@@ -11,7 +12,6 @@ import io.claviger.ldlm.LdlmOptions;
 import io.claviger.ldlm.LdlmRefusedException;
 import io.claviger.ldlm.LdlmTls;
 import io.claviger.ldlm.LdlmUnavailableException;
-import io.claviger.spi.Callbacks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -142,7 +142,7 @@ final class LdlmDrivenClient {
 
     /** Returns the description of a failure for the test suite, with LDLM's error code or gRPC's status if it has one. */
     static JsonObject describe(Exception thrown) {
-        Throwable failed = Callbacks.cause(thrown);
+        Throwable failed = UserCallbacks.cause(thrown);
         JsonObject answer = new JsonObject();
         answer.addProperty("raised", failed.getClass().getSimpleName());
         answer.addProperty("message", String.valueOf(failed.getMessage()));

@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotCopier;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotStorage;
 import io.claviger.engine.CorruptDataException;
-import io.claviger.server.security.RareMessage;
+import io.claviger.server.limits.RareMessage;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Executor;

@@ -1,10 +1,10 @@
 package io.claviger.server.cluster.relay;
 
 import io.claviger.server.cluster.relay.LeaderRoute.Period;
+import io.claviger.server.limits.Places;
+import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.net.Front;
-import io.claviger.server.security.Places;
-import io.claviger.server.security.Places.Place;
-import io.claviger.server.security.RelayedClients;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -7,7 +7,7 @@ import com.google.gson.JsonIOException;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.http.route.UnreadAnswers;
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.javalin.http.Context;
 import java.io.BufferedWriter;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import io.claviger.server.http.route.HttpLimits;
 import io.claviger.server.ldlm.LdlmReply;
 import io.claviger.server.ldlm.LdlmSession;
 import io.claviger.server.ldlm.LdlmSessions;
-import io.claviger.server.security.Network;
+import io.claviger.server.limits.Network;
 import io.claviger.server.sequencer.MachineLoop;
 import io.claviger.wire.ProtocolTexts;
 import java.net.InetSocketAddress;

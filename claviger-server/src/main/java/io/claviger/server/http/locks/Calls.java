@@ -2,9 +2,9 @@ package io.claviger.server.http.locks;
 
 import io.claviger.server.http.route.Bodies;
 import io.claviger.server.http.route.Call;
+import io.claviger.server.limits.Network;
 import io.claviger.server.requests.Outcome;
 import io.claviger.server.requests.Requester;
-import io.claviger.server.security.Network;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@ import io.claviger.engine.ChangeBatch;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.http.route.Call;
 import io.claviger.server.http.route.HttpLimits;
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.claviger.wire.Response;
 import io.javalin.http.Context;
 import java.io.ByteArrayOutputStream;

@@ -2,6 +2,7 @@ package io.claviger.server.http.locks;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.claviger.backend.EngineErrors;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
@@ -9,7 +10,6 @@ import io.claviger.engine.RecordView;
 import io.claviger.engine.Rejection;
 import io.claviger.server.http.route.Answer;
 import io.claviger.server.requests.Outcome;
-import io.claviger.spi.Refusals;
 import io.claviger.wire.ProtocolTexts;
 import io.javalin.http.Context;
 import java.math.BigDecimal;
@@ -172,11 +172,11 @@ final class Outcomes {
             case NOT_HOLDING ->
                 Problem.NOT_HOLDING.answer(
                         "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);
-            case NO_STORAGE -> Problem.DISK_FULL.answer(Refusals.describe(reason));
-            case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(Refusals.describe(reason));
-            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(Refusals.describe(reason));
+            case NO_STORAGE -> Problem.DISK_FULL.answer(EngineErrors.describe(reason));
+            case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(EngineErrors.describe(reason));
+            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(EngineErrors.describe(reason));
             case TOO_MANY_WAITERS -> Problem.OVERLOADED.answer("the queue of the lock is full. Try again later");
-            default -> Problem.INVALID_VALUE.answer("the request was refused: " + Refusals.describe(reason));
+            default -> Problem.INVALID_VALUE.answer("the request was refused: " + EngineErrors.describe(reason));
         };
     }
 

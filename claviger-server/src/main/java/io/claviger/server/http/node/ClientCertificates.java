@@ -1,8 +1,8 @@
 package io.claviger.server.http.node;
 
+import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.security.NodeGuard;
-import io.claviger.server.security.RareMessage;
-import io.claviger.server.security.RelayedClients;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;

@@ -1,8 +1,8 @@
 package io.claviger.server.http.node;
 
 import io.claviger.server.cluster.relay.LeaderRoute;
+import io.claviger.server.limits.Places.Place;
 import io.claviger.server.security.NodeGuard;
-import io.claviger.server.security.Places.Place;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.function.Function;

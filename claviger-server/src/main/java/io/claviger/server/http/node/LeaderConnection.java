@@ -2,10 +2,10 @@ package io.claviger.server.http.node;
 
 import io.claviger.server.cluster.relay.LeaderRoute;
 import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.limits.Places.Place;
+import io.claviger.server.limits.RareMessage;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.security.NodeGuard;
-import io.claviger.server.security.Places.Place;
-import io.claviger.server.security.RareMessage;
-import io.claviger.server.security.RelayedClients;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

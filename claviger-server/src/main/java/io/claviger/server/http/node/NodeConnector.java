@@ -1,8 +1,8 @@
 package io.claviger.server.http.node;
 
 import io.claviger.server.http.route.HttpLimits;
+import io.claviger.server.limits.RelayedClients;
 import io.claviger.server.net.JdkListener;
-import io.claviger.server.security.RelayedClients;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;

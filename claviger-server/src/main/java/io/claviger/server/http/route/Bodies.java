@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

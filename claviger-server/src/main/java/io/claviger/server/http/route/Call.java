@@ -1,7 +1,7 @@
 package io.claviger.server.http.route;
 
 import io.claviger.server.access.Caller;
-import io.claviger.server.security.Places.Place;
+import io.claviger.server.limits.Places.Place;
 import io.javalin.http.Context;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

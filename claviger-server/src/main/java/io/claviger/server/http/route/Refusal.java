@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.server.security.Refusals;
+import io.claviger.server.limits.Refusals;
 
 /** A reason why a request gets no answer from a route. Each {@link Api} has its own form for it. */
 public enum Refusal {

@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.server.security.Backlog;
+import io.claviger.server.limits.Backlog;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.claviger.server.http.route;
 
-import io.claviger.server.security.Places.Place;
+import io.claviger.server.limits.Places.Place;
 import io.javalin.http.Context;
 import java.util.function.BooleanSupplier;
 import org.eclipse.jetty.server.Request;

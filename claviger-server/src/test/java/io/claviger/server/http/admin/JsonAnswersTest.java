@@ -3,7 +3,7 @@ package io.claviger.server.http.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.server.http.RestClient;
-import io.claviger.server.security.Backlogs;
+import io.claviger.server.limits.Backlogs;
 import io.javalin.Javalin;
 import java.net.URI;
 import java.net.http.HttpResponse;

@@ -1,0 +1,84 @@
+package io.claviger.backend;
+
+import io.claviger.ClavigerException;
+import io.claviger.DeadlockException;
+import io.claviger.RejectedException;
+import io.claviger.engine.Event;
+import io.claviger.engine.Limits;
+import io.claviger.engine.Rejection;
+import io.claviger.internal.Denial;
+import io.claviger.internal.Reasons;
+import io.claviger.spi.AcquireRequest;
+import java.util.Locale;
+
+/** Translates the refusals of the engine into exceptions and messages. */
+public final class EngineErrors {
+    private EngineErrors() {}
+
+    /** Returns the exception for a request that was refused or that would wait forever. */
+    public static ClavigerException of(AcquireRequest request, Event.Reply refusal) {
+        if (refusal instanceof Event.Deadlock deadlock) {
+            return new DeadlockException(
+                    request.name(),
+                    deadlock.cycle().stream()
+                            .map(wait -> new DeadlockException.Wait(wait.actor(), wait.name()))
+                            .toList());
+        }
+        Event.Rejected rejected = (Event.Rejected) refusal;
+        if (!rejected.denial().isEmpty()) {
+            return denied(rejected);
+        }
+        Rejection reason = rejected.reason();
+        return Reasons.attach(new RejectedException(describe(request, reason)), reason);
+    }
+
+    /** Returns the exception for a refusal with a denial: the client's identity lacks a role, or is at a limit. */
+    public static RejectedException denied(Event.Rejected refusal) {
+        return Reasons.attach(
+                new RejectedException(refusal.denial()), refusal.isAtLimit() ? Denial.LIMIT : Denial.ROLE);
+    }
+
+    /** Returns the exception for a query for which the client's identity lacks a role. */
+    public static RejectedException notAllowed(String denial) {
+        return Reasons.attach(new RejectedException(denial), Denial.ROLE);
+    }
+
+    /** Returns a message for a refusal. */
+    public static String describe(Event.Rejected refusal) {
+        return refusal.denial().isEmpty() ? describe(refusal.reason()) : refusal.denial();
+    }
+
+    private static String describe(AcquireRequest request, Rejection reason) {
+        String name = "'" + request.name() + "'";
+        return switch (reason) {
+            case CAPACITY_MISMATCH ->
+                name + " is in use with another capacity than " + request.capacity()
+                        + "; all who use a name must agree on its capacity";
+            case TOO_MANY_WAITERS ->
+                name + " has " + Limits.MAX_WAITERS_PER_NAME + " waiters, which is the limit; try again later";
+            case TOO_MANY_CLAIMS, UNKNOWN_SESSION, NO_MEMORY, NO_STORAGE -> describe(reason);
+            default -> name + " was refused: " + describe(reason);
+        };
+    }
+
+    /** Returns a message for the reason of a refusal. */
+    public static String describe(Rejection reason) {
+        return switch (reason) {
+            case TOO_MANY_CLAIMS ->
+                "the client has " + Limits.MAX_CLAIMS_PER_SESSION + " grants and waiters, which is the limit";
+            case TOO_MANY_RECORDS ->
+                "there are " + Limits.MAX_RECORDS + " records, or they take " + Limits.MAX_RECORD_BYTES
+                        + " bytes or a quarter of the server's memory, which is the limit; delete some";
+            case TOO_MANY_SESSIONS -> "the server has as many sessions as it allows; try again later";
+            case INVALID_RECORD_KEY ->
+                "invalid record key: it has 1 to 1,024 characters, and in PostgreSQL at most 2,048 bytes of UTF-8";
+            case UNKNOWN_SESSION -> "the client is closed";
+            case NO_MEMORY ->
+                "the server's memory, or this host's share of it, is full of locks, waiters, sessions and records; release"
+                        + " or delete some, or give it more";
+            case NO_STORAGE ->
+                "the server can store nothing new now: its disk is full or too slow; free some space there";
+            default -> reason.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        };
+    }
+}

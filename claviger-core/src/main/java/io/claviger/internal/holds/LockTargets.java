@@ -1,0 +1,35 @@
+package io.claviger.internal.holds;
+
+import io.claviger.DistributedLock;
+import java.util.Optional;
+
+/** Finds the {@link LockTarget} of a lock of the API. */
+public final class LockTargets {
+    private LockTargets() {}
+
+    /**
+     * Returns the target of a lock. It comes from the reentrant view, so that a wrapper counts as the lock behind it.
+     *
+     * @return empty for a lock of another implementation, such as a mock, that does not pass that view on
+     */
+    public static Optional<LockTarget> of(DistributedLock lock) {
+        try {
+            return Optional.<ReentrantView>ofNullable(lock.asReentrantLock())
+                    .map(view -> view.lockTarget)
+                    .filter(target -> target.namespace().knownBackend().isPresent());
+        } catch (UnsupportedOperationException noView) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Checks a request before this thread waits for it without a limit.
+     *
+     * @throws IllegalStateException if the request needs permits that only this thread can release
+     */
+    public static void checkWait(DistributedLock lock) {
+        if (!ThreadHolds.isEmpty()) {
+            of(lock).ifPresent(ThreadHolds::checkWait);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.claviger.internal.holds;
+
+import io.claviger.Lease;
+import io.claviger.LeaseLostException;
+import io.claviger.backend.LeaseLoss;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * The table of the locks that each thread holds (SPEC R1 to R4). The reentrant views, Spring's {@code @Locked} and lock
+ * registry, {@code runLocked} and {@code CurrentLeases} all use it.
+ *
+ * <p>A lease from {@code acquire()} is not here, because any thread may release it.
+ */
+public final class ThreadHolds {
+    /**
+     * The entries by the names of their locks. Each map is guarded by itself. Readers work on a copy, because a lease
+     * that finds its end calls listeners.
+     */
+    private static final ThreadLocal<Map<String, List<ThreadHold>>> TABLE = ThreadLocal.withInitial(LinkedHashMap::new);
+
+    private ThreadHolds() {}
+
+    static Map<String, List<ThreadHold>> table() {
+        return TABLE.get();
+    }
+
+    /** Returns the entries of this thread that have a type and meet a condition, the oldest first. */
+    public static <H extends ThreadHold> List<H> find(Class<H> type, Predicate<H> condition) {
+        Map<String, List<ThreadHold>> table = table();
+        List<ThreadHold> all = new ArrayList<>();
+        synchronized (table) {
+            table.values().forEach(all::addAll);
+        }
+        List<H> found = select(all, type, condition);
+        found.sort(Comparator.<ThreadHold>comparingLong(hold -> hold.number));
+        return found;
+    }
+
+    /** Like {@link #find(Class, Predicate)}, among the entries with the name of a lock. */
+    public static <H extends ThreadHold> List<H> find(LockTarget lock, Class<H> type, Predicate<H> condition) {
+        return select(named(lock), type, condition);
+    }
+
+    private static List<ThreadHold> named(LockTarget lock) {
+        Map<String, List<ThreadHold>> table = table();
+        synchronized (table) {
+            return List.copyOf(table.getOrDefault(lock.name(), List.of()));
+        }
+    }
+
+    private static <H extends ThreadHold> List<H> select(
+            List<ThreadHold> holds, Class<H> type, Predicate<H> condition) {
+        List<H> found = new ArrayList<>();
+        for (ThreadHold hold : holds) {
+            if (type.isInstance(hold) && condition.test(type.cast(hold))) {
+                found.add(type.cast(hold));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Takes a share of a lease that this thread holds through a reentrant form. A manual lease is renewed for the
+     * caller, which may <b>block</b>.
+     *
+     * @return empty if the caller must request the lock
+     * @throws LeaseLostException if the thread has lost the lock
+     */
+    public static Optional<SharedLease> share(LockTarget wanted) {
+        for (ThreadHold hold : named(wanted)) {
+            SharedLease shared = hold.offered;
+            if (shared == null || !shared.part().isOfSameLock(wanted) || hold.hasExpired()) {
+                continue;
+            }
+            hold.beforeSharing();
+            if (!hold.hasTimeToLive()) {
+                LeaseLoss.throwIfLost(hold.lease());
+            }
+            if (hold.lease().isValid()
+                    && shared.part().serves(wanted)
+                    && shared.share()
+                    && outlasts(hold, shared, wanted)) {
+                return Optional.of(shared);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Lets a lease last as long as a new share needs it. If that fails, it gives the share up. */
+    private static boolean outlasts(ThreadHold hold, SharedLease shared, LockTarget wanted) {
+        try {
+            shared.renewals().ifPresent(renewals -> renewals.cover(wanted, hold::beforeRenewals));
+            return true;
+        } catch (LeaseLostException justExpired) {
+            shared.closeAsync();
+            return false;
+        } catch (RuntimeException failed) {
+            shared.closeAsync();
+            throw failed;
+        }
+    }
+
+    /** Only this thread adds entries, so it needs no monitor to see that there are none. */
+    static boolean isEmpty() {
+        return table().isEmpty();
+    }
+
+    /** Throws an {@link IllegalStateException} if a request needs permits that only this thread can release. */
+    static void checkWait(LockTarget wanted) {
+        IdentityHashMap<Lease, LockTarget> own = new IdentityHashMap<>();
+        boolean isReentrant = true;
+        for (ThreadHold hold : named(wanted)) {
+            LockTarget part = hold.part;
+            if (part != null
+                    && part.competesWith(wanted)
+                    && (hold.offered != null || !part.expires())
+                    && staysTaken(hold)) {
+                own.put(hold.lease(), part);
+                isReentrant &= hold.offered != null;
+            }
+        }
+        long taken = own.values().stream().mapToLong(LockTarget::permits).sum();
+        if (taken + wanted.permits() > wanted.capacity()
+                && !own.values().stream().allMatch(wanted::isOfSameActor)) {
+            if (own.values().stream().noneMatch(part -> part.serves(wanted))) {
+                throw own.values().iterator().next().tooWeakFor(wanted);
+            }
+            throw new IllegalStateException("this thread already holds '" + wanted.name() + "' through "
+                    + (isReentrant
+                            ? "asReentrantLock(), @Locked or the lock registry, and this call is not reentrant"
+                            : "runLocked or a run-once job, which is not reentrant")
+                    + ", so it would wait for itself forever. Use asReentrantLock() or @Locked for both calls,"
+                    + " or give them different names");
+        }
+    }
+
+    private static boolean staysTaken(ThreadHold hold) {
+        try {
+            hold.lease().checkpoint();
+            return !hold.hasTimeToLive();
+        } catch (LeaseLostException lost) {
+            // After its time limit, a lock stays taken until the release (O10).
+            return lost.isTimeLimit() && !hold.hasTimeToLive();
+        } catch (IllegalStateException released) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.claviger.server.limits;
+
+import org.jspecify.annotations.NullMarked;
