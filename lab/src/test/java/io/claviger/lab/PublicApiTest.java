@@ -27,6 +27,18 @@ class PublicApiTest {
     }
 
     @Test
+    void apiPackagesHaveOnlyInternalClassesThatCannotMove() throws IOException {
+        String needPackagePrivateMembers =
+                "once.(JobHistory|JobStart|JobSurvey|Outage|RunRecord|Timetable)|client.ConnectorClients";
+        String namedElsewhere = ".*BackendProvider|postgresql.(HostAddressFactory|LibpqSslFactory)";
+        String offeredByARelease = "client.(CommandExit|Connector)";
+        assertThat(JavaApi.inPom(ROOT, "exclude"))
+                .as("put a new internal class into an internal package")
+                .allMatch(name -> name.matches("io.claviger.(" + needPackagePrivateMembers + "|" + namedElsewhere + "|"
+                        + offeredByARelease + ")"));
+    }
+
+    @Test
     void everyOtherPackageSaysThatItIsInternal() throws IOException {
         List<String> api = JavaApi.inPom(ROOT, "include");
         List<Path> packages = publishedPackages();
