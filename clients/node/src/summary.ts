@@ -1,4 +1,5 @@
 // The summary of a periodic job: its newest run and its last success, as `io.claviger.once.JobHistory` reads them.
+import { LockLostError } from './errors';
 import type { Grant } from './grant';
 import { quote, warn } from './messages';
 import { type Occurrence, contradict, describe } from './occurrences';
@@ -16,7 +17,7 @@ interface Copy extends Occurrence {
   readonly place: number;
 }
 
-/** Keeps the summary up to date during one call, under the job's lock. A failure is only a warning (O12). */
+/** Keeps the summary up to date during one call, under the job's lock. Only a lost lock stops the job (O12). */
 export class Summary {
   readonly #store: Store;
   readonly #key: string;
@@ -50,7 +51,7 @@ export class Summary {
       else if (record) for (const key of [startKey(guard.name), this.#key]) await this.#store.delete(key, { guard });
       if (!(run.state === 'succeeded' && last?.hasSucceeded && last.due === own.due)) await this.update(run);
     } catch (failure) {
-      this.#warn(failure);
+      this.#failed(failure, run);
     }
   }
 
@@ -70,11 +71,13 @@ export class Summary {
         await this.#store.delete(this.#key, { guard });
       }
     } catch (failure) {
-      this.#warn(failure);
+      this.#failed(failure, run);
     }
   }
 
-  #warn(failure: unknown): void {
+  #failed(failure: unknown, run: Run | undefined): void {
+    // The server knows of a loss before the grant does. The task must not start then.
+    if (failure instanceof LockLostError && run?.state === 'running') throw failure;
     const job = quote(this.guard.name);
     warn(
       `the summary of the job ${job} was not written, so its check relies on the records of its runs: ${String(failure)}`,

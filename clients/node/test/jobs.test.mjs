@@ -224,6 +224,18 @@ test('O3 an attempt that an outage has kept from starting is not counted', async
   assert.equal((await hourly(client, name, { attempts: 1 }).run(({ number }) => number)).text, '1');
 });
 
+test('O3 a job does not start if its summary shows that the lock is lost', async ({ open, gateway, name }) => {
+  let writes = 0;
+  const url = await gateway((request, forward) =>
+    request.headers['claviger-fence'] && ++writes === 2
+      ? { status: 412, body: '{"code": "not_holding", "message": "the guard is not held"}' }
+      : forward(),
+  );
+  const job = hourly(open(url), name, { attempts: 1, timeoutMs: 60_000 });
+  await assert.rejects(job.run(assert.fail), { code: 'not_holding' });
+  assert.equal((await job.run(({ number }) => number)).text, '1');
+});
+
 test('O18 odd fields of another client are cut, and harm no later run', async ({ client, name }) => {
   const [long, prefix] = ['x'.repeat(190_000), `.claviger/once/${name}/`];
   const run = `format=1&state=succeeded&attempts=1&host=${long}&token=1&started_ms=0&schedule=${long}&scheduled_ms=0&next_ms=1&due_ms=1`;

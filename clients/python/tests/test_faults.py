@@ -135,6 +135,21 @@ def test_O3_an_outage_before_the_task_uses_no_attempt(client, name, monkeypatch)
     assert client.once_at(name, *_times(3600), attempts=1).run(lambda attempt: str(attempt.number)).text == "1" and failed
 
 
+def test_O3_a_job_does_not_start_if_its_summary_shows_that_the_lock_is_lost(client, name, monkeypatch):
+    def refusing(store, key, *more, put=Store.put):
+        if key.endswith("/ ") and not events:
+            events.append("refused")
+            raise claviger.LockLostError("the guard is not held")
+        return put(store, key, *more)
+
+    events = []
+    monkeypatch.setattr(Store, "put", refusing)
+    job = client.once_at(name, *_times(3600), attempts=1, timeout=60)
+    with pytest.raises(claviger.LockLostError):
+        job.run(lambda attempt: events.append("started"))
+    assert job.run(lambda attempt: str(attempt.number)).text == "1" and events == ["refused"]
+
+
 def test_short_locks_open_no_connections_of_their_own(client, name, monkeypatch):
     opened = []
     connect = claviger._sockets.Socket.connect

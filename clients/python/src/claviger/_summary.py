@@ -8,7 +8,7 @@ import urllib.parse
 from collections.abc import Iterator
 
 from . import _runs
-from ._errors import ClavigerError
+from ._errors import ClavigerError, LockLostError
 from ._occurrences import Occurrence
 from ._process import Share
 from ._runs import Run
@@ -37,7 +37,7 @@ class _Copy:
 
 
 class Summary:
-    """Keeps the summary up to date during one call, under the job's lock. A failure is only a warning (O12)."""
+    """Keeps the summary up to date during one call, under the job's lock. Only a lost lock stops the job (O12)."""
 
     def __init__(self, share: Share, guard: Guard, own: Occurrence, now: float) -> None:
         self._share, self._guard, self._own, self._now = share, guard, own, now
@@ -47,7 +47,7 @@ class Summary:
 
     def begin(self, run: Run) -> None:
         """Warns if the last run had another schedule (O9), and adds the run."""
-        with self._store() as store:
+        with self._store(run) as store:
             record = store.get(self._key)
             before = [] if record is None else list(_copies(record.value))
             last = self._newest(before)
@@ -79,7 +79,7 @@ class Summary:
             copies = [own, *copies]
         else:
             newest = self._newest(copies)
-        with self._store() as store:
+        with self._store(run) as store:
             if newest is None:
                 store.delete(self._key, None, self._guard)
                 return
@@ -96,10 +96,13 @@ class Summary:
         return max(copies, key=lambda each: (each.place < future, each.place, each.key), default=None)
 
     @contextlib.contextmanager
-    def _store(self) -> Iterator[Store]:
+    def _store(self, run: Run | None) -> Iterator[Store]:
         try:
             yield Store(self._share.transport, _PATIENCE)
         except ClavigerError as failure:
+            # The server knows of a loss before the lease does. The task must not start then.
+            if isinstance(failure, LockLostError) and run is not None and run.state == "running":
+                raise
             self._share.workers.warn(
                 "the summary of the job %r was not written, so its check relies on the records of its runs: %s",
                 self._name,

@@ -1,5 +1,6 @@
 package io.claviger.once;
 
+import io.claviger.NotHoldingException;
 import io.claviger.internal.DerivedNames;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -9,9 +10,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the summary of a periodic job up to date during one call, under the job's lock; see {@link JobHistory}.
@@ -32,6 +35,9 @@ final class SummaryWriter {
 
     /** The records that were there before this call: the summary, or else the first runs. */
     private final CompletableFuture<List<Entry>> before;
+
+    /** Set if the backend has refused a write because the lock is not held. */
+    private volatile @Nullable NotHoldingException lostLock;
 
     /** Starts to read the summary. {@code first} is the run as this caller has begun or found it. */
     SummaryWriter(LockBackend backend, KeyValueStore guarded, RunRecord first, Instant now, Consumer<String> warn) {
@@ -71,6 +77,11 @@ final class SummaryWriter {
                     : CompletableFuture.allOf(
                             guarded.deleteAsync(key), guarded.deleteAsync(DerivedNames.onceStart(name)));
         });
+    }
+
+    /** Returns the refusal that has shown that the lock is lost, perhaps before the lease knows it. */
+    Optional<NotHoldingException> lostLock() {
+        return Optional.ofNullable(lostLock);
     }
 
     /** Adds the end of the attempt. */
@@ -142,8 +153,15 @@ final class SummaryWriter {
         return Patience.with(
                 backend,
                 () -> before.thenCompose(records -> change.apply(records).thenRun(() -> {})),
-                failure -> warn.accept("the summary of the job '" + name
-                        + "' was not written, so its check relies on the records of its runs: "
-                        + failure.getMessage()));
+                this::failed);
+    }
+
+    private void failed(Throwable failure) {
+        if (failure instanceof NotHoldingException refusal) {
+            lostLock = refusal;
+        }
+        warn.accept("the summary of the job '" + name
+                + "' was not written, so its check relies on the records of its runs: "
+                + failure.getMessage());
     }
 }

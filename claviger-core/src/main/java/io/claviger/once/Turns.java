@@ -127,8 +127,13 @@ record Turns(
                         SummaryWriter summary = summaries.apply(record);
                         Attempt.Records records =
                                 new Attempt.Records(guarded, retention, stored.map(Entry::value), summary, notStarted);
-                        return summary.begin()
-                                .thenApply(noted -> new Attempt(client.backend(), lease, record, Optional.of(records)));
+                        return summary.begin().thenApply(noted -> {
+                            summary.lostLock().ifPresent(refusal -> {
+                                notStarted.run();
+                                throw refusal;
+                            });
+                            return new Attempt(client.backend(), lease, record, Optional.of(records));
+                        });
                     });
         });
     }

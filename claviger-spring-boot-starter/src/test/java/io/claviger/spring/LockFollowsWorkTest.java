@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
+import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.Command;
 import io.claviger.local.LocalBackend;
 import io.claviger.local.LocalSpace;
-import io.claviger.backend.UserCallbacks;
 import io.claviger.testkit.Effort;
 import io.claviger.testkit.Gen;
 import io.claviger.testkit.Property;
@@ -54,7 +54,8 @@ class LockFollowsWorkTest {
 
     private final LockClient probe = LockClient.connect("local:");
     private final LocalSpace space = new LocalSpace(probe.backend().time(), 1, 1);
-    private final LockClient client = LockClient.over(new LocalBackend(space, UserCallbacks.defaultExecutor(), () -> {}));
+    private final LockClient client =
+            LockClient.over(new LocalBackend(space, UserCallbacks.defaultExecutor(), () -> {}));
     private final AnnotationConfigApplicationContext context = LockedBeans.start(client, Orders.class);
     private final Orders orders = context.getBean(Orders.class);
     private final AtomicInteger working = new AtomicInteger();

@@ -7,6 +7,7 @@ import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
+import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
@@ -169,6 +170,22 @@ class OnceTest {
             assertThat(runs.check(now)).extracting(JobStatus::state).containsExactly(JobStatus.State.OK);
             now = now.plus(Duration.ofDays(3));
         }
+    }
+
+    @Test
+    void O3_aJobDoesNotStartIfItsSummaryShowsThatTheLockIsLost() throws InterruptedException {
+        full = true;
+        NotHoldingException refusal = new NotHoldingException("summary", "job", "the token 1");
+        Once job = withWrites(put -> full && put.key().endsWith("/ "), CompletableFuture.failedFuture(refusal))
+                .oncePer("job", CalendarPeriod.DAY)
+                .withClock(berlin)
+                .withLog((level, text) -> {});
+        List<Integer> started = new ArrayList<>();
+        assertThatThrownBy(() -> job.run(attempt -> started.add(attempt.number())))
+                .isSameAs(refusal);
+        full = false;
+        job.run(attempt -> started.add(attempt.number()));
+        assertThat(started).containsExactly(1);
     }
 
     private CompletableFuture<Void> succeedWhileFull() {
