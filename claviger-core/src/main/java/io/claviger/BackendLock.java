@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** A lock on a number of permits of one name, over any {@link LockBackend}. */
-final class BackendLock extends RequestedLock implements DistributedSemaphore {
+/** A lock on a number of permits of one name, on top of any {@link LockBackend}. */
+final class BackendLock extends AbstractDistributedLock implements DistributedSemaphore {
     private final LockBackend backend;
     private final int permits;
     private final int capacity;
@@ -38,12 +38,12 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
     }
 
     @Override
-    public DistributedLock permits(int wanted) {
-        if (wanted < 1 || wanted > capacity) {
+    public DistributedLock permits(int requested) {
+        if (requested < 1 || requested > capacity) {
             throw new IllegalArgumentException(
-                    "'" + name() + "' has " + capacity + " permits, so " + wanted + " cannot be taken");
+                    "'" + name() + "' has " + capacity + " permits, so " + requested + " cannot be taken");
         }
-        return new BackendLock(backend, name(), wanted, capacity, options);
+        return new BackendLock(backend, name(), requested, capacity, options);
     }
 
     @Override
@@ -51,7 +51,7 @@ final class BackendLock extends RequestedLock implements DistributedSemaphore {
         return new ReentrantDistributedLock(
                 this,
                 this::acquireUninterruptibly,
-                new LockTarget(LockNamespace.of(ReportingBackend.unwrap(backend)), name(), permits, capacity, options));
+                new LockTarget(LockNamespace.of(InstrumentedBackend.unwrap(backend)), name(), permits, capacity, options));
     }
 
     @Override

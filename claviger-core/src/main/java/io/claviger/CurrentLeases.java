@@ -7,7 +7,7 @@ import java.util.Optional;
 
 /**
  * The leases under which the current thread runs a task. Guards of storage read their fencing tokens here, so the code
- * of the task need not pass them on.
+ * of the task need not pass them as arguments.
  *
  * <p>{@link LockClient#runLocked(String, LockedTask)} and {@code tryRunLocked} add their lease. Any other code can do
  * the same:
@@ -21,8 +21,8 @@ import java.util.Optional;
  * <p>Other threads that the task starts or uses do not see its leases.
  */
 public final class CurrentLeases {
-    private static final class WhileValid extends ThreadHold {
-        WhileValid(Lease lease) {
+    private static final class ExpiringHold extends ThreadHold {
+        ExpiringHold(Lease lease) {
             super(lease, Optional.empty());
         }
 
@@ -58,10 +58,10 @@ public final class CurrentLeases {
     }
 
     /**
-     * Lets a lease count as current in this thread until the result is run. It is for locks that do not end with a
+     * Makes a lease current in this thread until the returned action runs. It is for locks that do not end with a
      * method call, such as those that last until the end of a transaction.
      *
-     * @return removes the lease again. Run it once, in any thread
+     * @return an action that removes the lease. Run it once, in any thread
      */
     public static Runnable add(Lease lease) {
         return add(new ThreadHold(lease, Optional.empty()));
@@ -69,11 +69,11 @@ public final class CurrentLeases {
 
     /**
      * Like {@link #add(Lease)}, but the end of the lease also removes it. It is for locks that their holder may leave
-     * to expire. Guards of storage do not protect the writes that follow the end.
+     * to expire. Guards of storage do not protect the writes that follow the end of the lease.
      */
     public static Runnable addWhileValid(Lease lease) {
         removeEnded();
-        return add(new WhileValid(lease));
+        return add(new ExpiringHold(lease));
     }
 
     private static Runnable add(ThreadHold hold) {
@@ -82,6 +82,6 @@ public final class CurrentLeases {
     }
 
     private static void removeEnded() {
-        ThreadHolds.find(WhileValid.class, ThreadHold::hasExpired).forEach(ThreadHold::remove);
+        ThreadHolds.find(ExpiringHold.class, ThreadHold::hasExpired).forEach(ThreadHold::remove);
     }
 }

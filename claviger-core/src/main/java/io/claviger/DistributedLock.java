@@ -41,7 +41,7 @@ public interface DistributedLock {
     /**
      * Waits for the lock, but not longer than a timeout.
      *
-     * <p><b>Blocks</b> until the lock is granted or the limit has passed. With a limit of zero, it asks once and does
+     * <p><b>Blocks</b> until the lock is granted or the limit has passed. With a limit of zero, it tries once and does
      * not wait in the queue.
      *
      * @param wait the limit, not negative

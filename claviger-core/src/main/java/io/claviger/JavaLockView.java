@@ -8,23 +8,23 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 
 /**
- * A {@link DistributedLock} as a {@link Lock}. It keeps a stack of its leases and the threads that acquired them. An
- * unlock releases the newest lease of its own thread. A lease does not belong to a thread, however: a thread without a
- * lease releases the newest one of any thread.
+ * Adapts a {@link DistributedLock} to {@link Lock}. It keeps a stack of its leases and the threads that acquired them.
+ * An unlock releases the newest lease of its own thread. A lease does not belong to a thread, however: a thread without
+ * a lease releases the newest one of any thread.
  */
 final class JavaLockView implements Lock {
-    private record Held(Lease lease, Thread taker) {}
+    private record HeldLease(Lease lease, Thread taker) {}
 
-    private final RequestedLock lock;
-    private final ConcurrentLinkedDeque<Held> leases = new ConcurrentLinkedDeque<>();
+    private final AbstractDistributedLock lock;
+    private final ConcurrentLinkedDeque<HeldLease> leases = new ConcurrentLinkedDeque<>();
 
-    JavaLockView(RequestedLock lock) {
+    JavaLockView(AbstractDistributedLock lock) {
         this.lock = lock;
     }
 
     @Override
     public void lock() {
-        // The contract of Lock.lock(): an interrupt neither ends the wait nor loses the place in the queue.
+        // The contract of Lock.lock(): an interrupt neither ends the wait nor loses the position in the queue.
         push(lock.acquireUninterruptibly());
     }
 
@@ -38,7 +38,7 @@ final class JavaLockView implements Lock {
 
     @Override
     public boolean tryLock() {
-        return held(lock.tryAcquire());
+        return pushIfGranted(lock.tryAcquire());
     }
 
     @Override
@@ -46,7 +46,7 @@ final class JavaLockView implements Lock {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        return held(lock.acquire(Duration.ofNanos(Math.max(0, unit.toNanos(time)))));
+        return pushIfGranted(lock.acquire(Duration.ofNanos(Math.max(0, unit.toNanos(time)))));
     }
 
     /**
@@ -59,13 +59,13 @@ final class JavaLockView implements Lock {
     @Override
     public void unlock() {
         Thread current = Thread.currentThread();
-        for (Held held : leases) {
+        for (HeldLease held : leases) {
             if (held.taker() == current && leases.remove(held)) {
                 held.lease().release();
                 return;
             }
         }
-        Held newest = leases.poll();
+        HeldLease newest = leases.poll();
         if (newest == null) {
             throw new IllegalMonitorStateException("'" + lock.name() + "' is not held through this view");
         }
@@ -84,10 +84,10 @@ final class JavaLockView implements Lock {
     }
 
     private void push(Lease lease) {
-        leases.push(new Held(lease, Thread.currentThread()));
+        leases.push(new HeldLease(lease, Thread.currentThread()));
     }
 
-    private boolean held(Optional<Lease> lease) {
+    private boolean pushIfGranted(Optional<Lease> lease) {
         lease.ifPresent(this::push);
         return lease.isPresent();
     }

@@ -76,10 +76,11 @@ public interface Lease extends AutoCloseable {
     void onLost(Consumer<LossReason> listener);
 
     /**
-     * Returns why the renewals of this lease fail, in words for people: for example expired credentials, or throttling.
-     * After a loss, the result stays as it was at that moment, and is part of each {@link LeaseLostException}.
+     * Returns why the renewals of this lease fail, as human-readable text: for example expired credentials, or
+     * throttling. After a loss, the result stays as it was at that moment, and is part of each
+     * {@link LeaseLostException}.
      *
-     * @return empty if the last renewal succeeded, or if the backend does not tell. Only DynamoDB does
+     * @return empty if the last renewal succeeded, or if the backend does not report the reason. Only DynamoDB does
      */
     default Optional<String> renewalFailure() {
         return Optional.empty();

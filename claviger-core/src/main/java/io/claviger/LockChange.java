@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** An event of a {@link Watch} of locks. Waiters and renewals are no changes. Immutable. */
+/** An event of a {@link Watch} of locks. Waiters and renewals do not count as changes. Immutable. */
 public sealed interface LockChange {
     /**
-     * All holders of the watched locks. It replaces everything that earlier events have said.
+     * All holders of the watched locks. It replaces the state from all earlier events.
      *
      * @param holders the holders of each lock that has some, in the order of the names, and the oldest grant first
      */
@@ -37,10 +37,12 @@ public sealed interface LockChange {
     record Granted(String name, Holder holder) implements LockChange {}
 
     /**
-     * A grant has left {@link LockClient#holders}. A hand-off, a revocation and a minimum time keep it there for a while.
+     * A grant has left {@link LockClient#holders}. A hand-off, a revocation and a minimum hold time keep it there for a
+     * while.
      *
      * @param name the name of the lock
-     * @param holder the former holder. Identify it by its token, because a hand-off and a minimum time can clear its label and actor
+     * @param holder the former holder. Identify it by its token, because a hand-off and a minimum hold time can clear
+     *     its label and actor
      * @param cause why it has left
      * @param held the time since the grant or its hand-off, to within a second
      * @param free whether the lock became free: this was its last holder, and no other follows at once
@@ -61,7 +63,7 @@ public sealed interface LockChange {
         LEASE_EXPIRED,
         /** An administrator revoked it. */
         REVOKED,
-        /** Its holder had ended earlier, and now its minimum time has passed. */
+        /** Its holder had ended earlier, and now its minimum hold time has passed. */
         MINIMUM_TIME_ENDED
     }
 }

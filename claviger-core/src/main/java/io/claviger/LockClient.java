@@ -44,7 +44,7 @@ public interface LockClient extends AutoCloseable {
      * @throws IllegalStateException if the backend needs a module that is missing. The message has the line to add
      */
     static LockClient connect(String uri) {
-        return Backends.connect(uri);
+        return BackendResolver.connect(uri);
     }
 
     /**
@@ -53,7 +53,7 @@ public interface LockClient extends AutoCloseable {
      * @param backend a backend that no other client uses. Closing the client closes it
      */
     static LockClient over(LockBackend backend) {
-        return new BackendClient(backend);
+        return new BackendLockClient(backend);
     }
 
     /**
@@ -61,7 +61,7 @@ public interface LockClient extends AutoCloseable {
      * either of them closes both.
      */
     default LockClient withListener(LockListener listener) {
-        return over(new ReportingBackend(backend(), listener));
+        return over(new InstrumentedBackend(backend(), listener));
     }
 
     /** Returns a lock with one permit. A grant lasts until it is released or this client is closed. */
@@ -259,7 +259,7 @@ public interface LockClient extends AutoCloseable {
      * @throws IllegalArgumentException if the name is empty, too long or not well-formed
      */
     default Watch watch(String name, Consumer<? super LockChange> listener) {
-        WatchRequest request = new WatchRequest(BackendClient.checked(name), false);
+        WatchRequest request = new WatchRequest(BackendLockClient.checkName(name), false);
         return FeedWatch.ofLocks(backend(), request, listener);
     }
 
@@ -271,7 +271,7 @@ public interface LockClient extends AutoCloseable {
      * @throws IllegalArgumentException if the prefix is too long or not well-formed
      */
     default Watch watchPrefix(String prefix, Consumer<? super LockChange> listener) {
-        WatchRequest request = new WatchRequest(prefix.isEmpty() ? prefix : BackendClient.checked(prefix), true);
+        WatchRequest request = new WatchRequest(prefix.isEmpty() ? prefix : BackendLockClient.checkName(prefix), true);
         return FeedWatch.ofLocks(backend(), request, listener);
     }
 

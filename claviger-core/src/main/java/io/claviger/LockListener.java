@@ -3,7 +3,7 @@ package io.claviger;
 import io.claviger.spi.AcquireRequest;
 
 /**
- * Learns of the requests and leases of a client: for metrics, traces and logs. Thread-safe. Attach it with
+ * A listener for the requests and leases of a client, for metrics, traces and logs. Thread-safe. Attach it with
  * {@link LockClient#withListener}.
  *
  * <p>All methods must return quickly, because the thread that calls them may serve all locks of the client. An
@@ -16,7 +16,7 @@ public interface LockListener {
      * Called for each request for a lock, in the thread of the caller, before the request is sent. Adopted leases and
      * the key-value store are not reported.
      *
-     * @return an object that learns what becomes of this request
+     * @return an object that is notified of the outcome of this request
      */
     Use requested(AcquireRequest request);
 

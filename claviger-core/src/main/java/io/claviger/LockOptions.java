@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Options that say how a lock is held. Immutable.
+ * Options that specify how a lock is held. Immutable.
  *
  * @param lease the time to live of a grant; empty if a grant lasts as long as its client
  * @param renewal how the lease is renewed
@@ -36,7 +36,7 @@ public record LockOptions(
     public static final LockOptions DEFAULT =
             new LockOptions(Optional.empty(), Renewal.AUTOMATIC, Optional.empty(), Optional.empty());
 
-    /** Says how a lease is renewed before it expires. */
+    /** Specifies how a lease is renewed before it expires. */
     public enum Renewal {
         /** The client renews the lease in the background, three times in each length of the lease. */
         AUTOMATIC,

@@ -44,9 +44,9 @@ public final class MultiLease implements AutoCloseable {
 
     /** Calls the listener once, at the first loss of a lease, with the reason for that loss. */
     public void onLost(Consumer<LossReason> listener) {
-        AtomicBoolean told = new AtomicBoolean();
+        AtomicBoolean notified = new AtomicBoolean();
         leases.forEach(lease -> lease.onLost(reason -> {
-            if (told.compareAndSet(false, true)) {
+            if (notified.compareAndSet(false, true)) {
                 listener.accept(reason);
             }
         }));

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * A lock that combines several locks: it acquires all of them or none. The locks are acquired one by one, in the order
  * of the UTF-8 bytes of their names. Every client uses this order, so two multi-locks never wait for each other in a
  * cycle. While a multi-lock waits for the next lock, the leases that it already has are renewed as their own options
- * say. The locks may belong to different clients.
+ * specify. The locks may belong to different clients.
  *
  * <p>Thread-safe. Example:
  *
@@ -130,8 +130,8 @@ public final class MultiLock {
      * the exceptions of {@link #acquire()}.
      */
     public CompletableFuture<MultiLease> acquireAsync() {
-        MultiAcquisition acquisition = new MultiAcquisition(locks);
-        acquisition.takeAll();
+        MultiLockAcquisition acquisition = new MultiLockAcquisition(locks);
+        acquisition.acquireAll();
         return acquisition.result();
     }
 

@@ -41,33 +41,33 @@ public final class Pool {
     /** The maximum length of a pool's name: 1,009 characters. */
     public static final int MAX_NAME_LENGTH = KeyValueStore.MAX_KEY_LENGTH - DerivedNames.POOL_PREFIX.length();
 
-    private static final Set<Capability> NEEDED =
+    private static final Set<Capability> REQUIRED_CAPABILITIES =
             Set.of(Capability.FIFO_QUEUE, Capability.SEMAPHORES, Capability.KEY_VALUE);
 
     private final LockClient client;
     private final String name;
     private final List<String> items;
-    private final RequestedLock lock;
+    private final AbstractDistributedLock lock;
 
     Pool(LockClient client, String name, Collection<String> items, LockOptions options) {
         this.client = client;
         this.name = name;
         this.items = List.copyOf(items);
         check(name, this.items);
-        if (!client.capabilities().containsAll(NEEDED)) {
+        if (!client.capabilities().containsAll(REQUIRED_CAPABILITIES)) {
             throw new UnsupportedOperationException("this backend has no pools, which need a queue, semaphores and"
                     + " records. A Claviger server, PostgreSQL and local: have them");
         }
-        this.lock = new RequestedLock(client.backend().executor(), name) {
+        this.lock = new AbstractDistributedLock(client.backend().executor(), name) {
             @Override
             CompletableFuture<Optional<Lease>> request(Optional<Duration> wait) {
-                return new PoolAcquisition(client, name, items(), options, wait).start();
+                return new PoolItemAcquisition(client, name, items(), options, wait).start();
             }
 
             @Override
             public ReentrantDistributedLock asReentrantLock() {
                 return LockTargets.of(client.semaphore(name, items().size(), options))
-                        .map(permit -> permit.inPool(new ReentrantDistributedLock.SingleLock(this)))
+                        .map(permit -> permit.inPool(new ReentrantDistributedLock.SingleLockNamespace(this)))
                         .map(item -> new ReentrantDistributedLock(this, this::acquireUninterruptibly, item))
                         .orElseGet(() -> new ReentrantDistributedLock(this, this::acquireUninterruptibly));
             }
@@ -81,7 +81,7 @@ public final class Pool {
      *     or if an item is blank, too long, repeated, or has a control character
      */
     public static void check(String name, Collection<String> items) {
-        if (BackendClient.checked(name).length() > MAX_NAME_LENGTH) {
+        if (BackendLockClient.checkName(name).length() > MAX_NAME_LENGTH) {
             throw new IllegalArgumentException("the name of a pool has up to " + MAX_NAME_LENGTH
                     + " characters, but this one has " + name.length());
         }

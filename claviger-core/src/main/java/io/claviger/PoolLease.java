@@ -15,31 +15,31 @@ import java.util.function.Consumer;
  */
 public final class PoolLease implements Lease {
     private final String item;
-    private final Lease ofItem;
+    private final Lease itemLease;
     private final Lease permit;
     private final LossListeners listeners;
     private final AtomicBoolean lost = new AtomicBoolean();
 
-    private PoolLease(String item, Lease ofItem, Lease permit, LossListeners listeners) {
+    private PoolLease(String item, Lease itemLease, Lease permit, LossListeners listeners) {
         this.item = item;
-        this.ofItem = ofItem;
+        this.itemLease = itemLease;
         this.permit = permit;
         this.listeners = listeners;
     }
 
-    static PoolLease of(LockBackend backend, String item, Lease ofItem, Lease permit) {
-        PoolLease lease = new PoolLease(item, ofItem, permit, new LossListeners(backend.executor()));
-        ofItem.onLost(reason -> {
+    static PoolLease of(LockBackend backend, String item, Lease itemLease, Lease permit) {
+        PoolLease lease = new PoolLease(item, itemLease, permit, new LossListeners(backend.executor()));
+        itemLease.onLost(reason -> {
             lease.lose(reason);
             // The next caller can have the permit now. It waits until an item is free.
             permit.releaseAsync();
         });
         permit.onLost(reason -> {
             // As after the revocation of a lock, the holder has the rest of its validity to stop.
-            Duration left = ofItem.validity();
+            Duration left = itemLease.validity();
             lease.lose(reason);
             if (!left.isZero() && left.compareTo(LockOptions.MAX_LEASE) <= 0) {
-                backend.time().schedule(ofItem::releaseAsync, left.toNanos());
+                backend.time().schedule(itemLease::releaseAsync, left.toNanos());
             }
         });
         return lease;
@@ -53,7 +53,7 @@ public final class PoolLease implements Lease {
 
     /** Returns the lease of the item's lock if this is the lease of a pool, and otherwise the lease itself. */
     static Lease unwrap(Lease lease) {
-        return lease instanceof PoolLease pooled ? pooled.ofItem : lease;
+        return lease instanceof PoolLease pooled ? pooled.itemLease : lease;
     }
 
     /** Returns the item, as the pool names it. */
@@ -64,7 +64,7 @@ public final class PoolLease implements Lease {
     /** Returns the name of the item's lock: {@code POOL/.item/ITEM}. */
     @Override
     public String name() {
-        return ofItem.name();
+        return itemLease.name();
     }
 
     @Override
@@ -74,17 +74,17 @@ public final class PoolLease implements Lease {
 
     @Override
     public FencingToken token() {
-        return ofItem.token();
+        return itemLease.token();
     }
 
     @Override
     public String key() {
-        return ofItem.key();
+        return itemLease.key();
     }
 
     @Override
     public Duration validity() {
-        Duration first = ofItem.validity();
+        Duration first = itemLease.validity();
         Duration second = permit.validity();
         return first.compareTo(second) < 0 ? first : second;
     }
@@ -97,7 +97,7 @@ public final class PoolLease implements Lease {
     @Override
     public void checkpoint() {
         LeaseLoss.throwIfLost(permit);
-        ofItem.checkpoint();
+        itemLease.checkpoint();
     }
 
     @Override
@@ -108,23 +108,23 @@ public final class PoolLease implements Lease {
     @Override
     public void renew() {
         checkpoint();
-        ofItem.renew();
+        itemLease.renew();
     }
 
     @Override
     public CompletableFuture<Void> renewAsync() {
-        return checked().thenCompose(held -> ofItem.renewAsync());
+        return checked().thenCompose(held -> itemLease.renewAsync());
     }
 
     @Override
     public void renew(Duration length) {
         checkpoint();
-        ofItem.renew(length);
+        itemLease.renew(length);
     }
 
     @Override
     public CompletableFuture<Void> renewAsync(Duration length) {
-        return checked().thenCompose(held -> ofItem.renewAsync(length));
+        return checked().thenCompose(held -> itemLease.renewAsync(length));
     }
 
     private CompletableFuture<Void> checked() {
@@ -135,7 +135,7 @@ public final class PoolLease implements Lease {
     @Override
     public void release() {
         try {
-            ofItem.release();
+            itemLease.release();
         } catch (RuntimeException failure) {
             permit.close();
             throw failure;
@@ -146,12 +146,12 @@ public final class PoolLease implements Lease {
     @Override
     public CompletableFuture<Void> releaseAsync() {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        ofItem.releaseAsync()
-                .whenComplete((first, ofFirst) -> permit.releaseAsync().whenComplete((second, ofSecond) -> {
-                    if (ofFirst == null && ofSecond == null) {
+        itemLease.releaseAsync()
+                .whenComplete((first, itemFailure) -> permit.releaseAsync().whenComplete((second, permitFailure) -> {
+                    if (itemFailure == null && permitFailure == null) {
                         done.complete(null);
                     } else {
-                        done.completeExceptionally(UserCallbacks.cause(ofFirst == null ? ofSecond : ofFirst));
+                        done.completeExceptionally(UserCallbacks.cause(itemFailure == null ? permitFailure : itemFailure));
                     }
                 }));
         return done;
@@ -171,18 +171,18 @@ public final class PoolLease implements Lease {
 
     @Override
     public void close() {
-        ofItem.close();
+        itemLease.close();
         permit.close();
     }
 
     @Override
     public void closeUnused() {
-        ofItem.closeUnused();
+        itemLease.closeUnused();
         permit.close();
     }
 
     @Override
     public String toString() {
-        return ofItem.toString();
+        return itemLease.toString();
     }
 }

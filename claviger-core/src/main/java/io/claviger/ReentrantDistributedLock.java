@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  * }</pre>
  *
  * <p>All views of one name and one client share the counts. The options of the first {@code lock()} apply. A writer can
- * also take the read lock, and stays the writer until it has unlocked both. A reader that asks for the write lock would
+ * also take the read lock, and stays the writer until it has unlocked both. A reader that requests the write lock would
  * wait for itself, so it gets an {@link IllegalStateException}.
  *
  * <p>The thread also shares the lease with Spring's {@code @Locked} and lock registry, in any order. The last of them to
@@ -42,8 +42,8 @@ import java.util.function.Supplier;
  * {@link LeaseLostException}. The lease is one of the thread's {@link CurrentLeases}. Thread-safe.
  */
 public final class ReentrantDistributedLock extends ReentrantView implements Lock {
-    /** The namespace of one lock, whose grants serve no other. */
-    record SingleLock(DistributedLock lock) implements LockNamespace {
+    /** The namespace of one lock, whose grants are not shared with any other lock. */
+    record SingleLockNamespace(DistributedLock lock) implements LockNamespace {
         @Override
         public TimeSource time() {
             throw new IllegalStateException("the options of " + lock + " are unknown, so its leases cannot be manual");
@@ -51,15 +51,15 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
     }
 
     /** A {@code lock()} that is not unlocked yet. It has one share of the lease. */
-    private static final class Entry extends ThreadHold {
+    private static final class ViewHold extends ThreadHold {
         private final SharedLease shared;
-        private final LockTarget wanted;
+        private final LockTarget requested;
         private final boolean expires;
 
-        Entry(SharedLease shared, LockTarget wanted, boolean expires) {
+        ViewHold(SharedLease shared, LockTarget requested, boolean expires) {
             super(shared);
             this.shared = shared;
-            this.wanted = wanted;
+            this.requested = requested;
             this.expires = expires && shared.part().expires();
         }
 
@@ -95,13 +95,13 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
 
     private final DistributedLock lock;
     private final Supplier<Lease> acquireUninterruptibly;
-    private final LockTarget part;
+    private final LockTarget target;
 
-    ReentrantDistributedLock(DistributedLock lock, Supplier<Lease> acquireUninterruptibly, LockTarget part) {
-        super(part);
+    ReentrantDistributedLock(DistributedLock lock, Supplier<Lease> acquireUninterruptibly, LockTarget target) {
+        super(target);
         this.lock = lock;
         this.acquireUninterruptibly = acquireUninterruptibly;
-        this.part = part;
+        this.target = target;
     }
 
     /** Creates the view of a lock that hides its backend. It counts as a mutex of its own. */
@@ -109,13 +109,13 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         this(
                 lock,
                 acquireUninterruptibly,
-                new LockTarget(new SingleLock(lock), lock.name(), 1, 1, LockOptions.DEFAULT));
+                new LockTarget(new SingleLockNamespace(lock), lock.name(), 1, 1, LockOptions.DEFAULT));
     }
 
     @Override
     public void lock() {
         if (!reenter()) {
-            // The contract of Lock.lock(): an interrupt neither ends the wait nor loses the place in the queue.
+            // The contract of Lock.lock(): an interrupt neither ends the wait nor loses the position in the queue.
             enter(acquireUninterruptibly.get());
         }
     }
@@ -151,7 +151,7 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
      */
     @Override
     public void unlock() {
-        Entry entry = newestEntry();
+        ViewHold entry = newestEntry();
         if (entry.end()) {
             entry.lease().release();
         } else if (!entry.lease().isValid() && entriesOfLock().isEmpty()) {
@@ -189,43 +189,43 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         return lock + " as a reentrant lock";
     }
 
-    private List<Entry> entriesOfLock() {
-        return ThreadHolds.find(part, Entry.class, entry -> entry.wanted.isOfSameLock(part));
+    private List<ViewHold> entriesOfLock() {
+        return ThreadHolds.find(target, ViewHold.class, entry -> entry.requested.isOfSameLock(target));
     }
 
     /** Returns the entries of the views with the same permits. Readers and writers count separately. */
-    private List<Entry> entries() {
+    private List<ViewHold> entries() {
         return ThreadHolds.find(
-                part,
-                Entry.class,
-                entry -> entry.wanted.isOfSameLock(part)
-                        && entry.wanted.permits() == part.permits()
-                        && entry.wanted.capacity() == part.capacity());
+                target,
+                ViewHold.class,
+                entry -> entry.requested.isOfSameLock(target)
+                        && entry.requested.permits() == target.permits()
+                        && entry.requested.capacity() == target.capacity());
     }
 
-    private Entry newestEntry() {
-        List<Entry> entries = entries();
+    private ViewHold newestEntry() {
+        List<ViewHold> entries = entries();
         if (entries.isEmpty()) {
-            throw new IllegalMonitorStateException("this thread has not locked '" + part.name() + "'");
+            throw new IllegalMonitorStateException("this thread has not locked '" + target.name() + "'");
         }
         return entries.get(entries.size() - 1);
     }
 
     private boolean reenter() {
-        List<Entry> outer = entriesOfLock();
+        List<ViewHold> outer = entriesOfLock();
         if (outer.isEmpty()) {
-            Optional<SharedLease> held = ThreadHolds.share(part);
-            held.ifPresent(shared -> new Entry(shared, part, part.expires()).begin());
+            Optional<SharedLease> held = ThreadHolds.share(target);
+            held.ifPresent(shared -> new ViewHold(shared, target, target.expires()).begin());
             return held.isPresent();
         }
         // Among views, the lease and the options of the first lock() apply.
-        Entry first = outer.get(0);
+        ViewHold first = outer.get(0);
         first.lease().checkpoint();
-        if (!first.shared.part().serves(part)) {
-            throw first.shared.part().tooWeakFor(part);
+        if (!first.shared.part().serves(target)) {
+            throw first.shared.part().tooWeakFor(target);
         }
         first.shared.share();
-        new Entry(first.shared, part, first.expires).begin();
+        new ViewHold(first.shared, target, first.expires).begin();
         return true;
     }
 
@@ -235,6 +235,6 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
     }
 
     private void enter(Lease lease) {
-        new Entry(new SharedLease(lease, part), part, part.expires()).begin();
+        new ViewHold(new SharedLease(lease, target), target, target.expires()).begin();
     }
 }

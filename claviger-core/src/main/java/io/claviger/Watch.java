@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
  * A subscription to the changes of locks or records. Thread-safe.
  *
  * <p><b>The first event is a snapshot, and so is the event after a gap.</b> Between snapshots, the listener gets every confirmed
- * change once and in order (SPEC S13). A watch continues over a reconnect, a restart and a new leader; while no server answers, it
- * has no events, and {@link #isCurrent} is false. A backend without {@link Capability#PUSHED_CHANGES} is polled twice a second by default, and each difference is a new snapshot.
+ * change once and in order (SPEC S13). A watch continues across a reconnect, a restart and a new leader; while no
+ * server responds, it has no events, and {@link #isCurrent} is false. A backend without
+ * {@link Capability#PUSHED_CHANGES} is polled twice a second by default, and each difference is a new snapshot.
  *
  * <p>The listener runs on the client's executor, and its calls never overlap. It may block. If it falls too far behind, it gets a
  * snapshot. Two watches have no common order.

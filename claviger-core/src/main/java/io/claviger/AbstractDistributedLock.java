@@ -11,15 +11,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Function;
 
-/** A lock that turns every kind of call into one asynchronous request. */
-abstract class RequestedLock implements DistributedLock {
+/** The base class of locks. It implements every way to acquire a lock with one asynchronous request. */
+abstract class AbstractDistributedLock implements DistributedLock {
     /** Longer timeouts are cut to this length, which fits into a {@code long} of nanoseconds. */
-    static final Duration LONGEST_WAIT = Duration.ofDays(36_500);
+    static final Duration MAX_WAIT = Duration.ofDays(36_500);
 
     private final Executor executor;
     private final String name;
 
-    RequestedLock(Executor executor, String name) {
+    AbstractDistributedLock(Executor executor, String name) {
         this.executor = executor;
         this.name = name;
     }
@@ -44,7 +44,7 @@ abstract class RequestedLock implements DistributedLock {
     @Override
     public Lease acquire() throws InterruptedException {
         LockTargets.checkWait(this);
-        return await(request(Optional.empty())).orElseThrow(RequestedLock::emptyWithoutLimit);
+        return await(request(Optional.empty())).orElseThrow(AbstractDistributedLock::emptyWithoutLimit);
     }
 
     /** Waits like {@link #acquire()}, and keeps waiting if the thread is interrupted. */
@@ -52,12 +52,12 @@ abstract class RequestedLock implements DistributedLock {
         LockTargets.checkWait(this);
         return UserCallbacks.join(request(Optional.empty()))
                 .map(this::forCaller)
-                .orElseThrow(RequestedLock::emptyWithoutLimit);
+                .orElseThrow(AbstractDistributedLock::emptyWithoutLimit);
     }
 
     @Override
     public Optional<Lease> acquire(Duration wait) throws InterruptedException {
-        return await(request(Optional.of(checked(wait))));
+        return await(request(Optional.of(checkWait(wait))));
     }
 
     @Override
@@ -73,13 +73,13 @@ abstract class RequestedLock implements DistributedLock {
 
     /** Like {@link #acquireAsync()}, for a lock whose leases all have one type. */
     <L extends Lease> CompletableFuture<L> acquireAsync(Class<L> type) {
-        return handedOver(
-                request(Optional.empty()), lease -> type.cast(lease.orElseThrow(RequestedLock::emptyWithoutLimit)));
+        return onExecutor(
+                request(Optional.empty()), lease -> type.cast(lease.orElseThrow(AbstractDistributedLock::emptyWithoutLimit)));
     }
 
     @Override
     public CompletableFuture<Optional<Lease>> acquireAsync(Duration wait) {
-        return handedOver(request(Optional.of(checked(wait))), Function.identity());
+        return onExecutor(request(Optional.of(checkWait(wait))), Function.identity());
     }
 
     @Override
@@ -96,7 +96,7 @@ abstract class RequestedLock implements DistributedLock {
      * Returns a copy of the future whose dependent stages run on the executor, so that they may block. Cancelling or
      * completing the copy withdraws the request.
      */
-    private <T> CompletableFuture<T> handedOver(
+    private <T> CompletableFuture<T> onExecutor(
             CompletableFuture<Optional<Lease>> source, Function<Optional<Lease>, T> view) {
         GrantFuture<T> target = GrantFuture.withdrawnBy(() -> withdraw(source));
         UserCallbacks.whenDone(executor, source, (granted, failure) -> {
@@ -120,22 +120,22 @@ abstract class RequestedLock implements DistributedLock {
         }
     }
 
-    private Optional<Lease> await(CompletableFuture<Optional<Lease>> asked) throws InterruptedException {
+    private Optional<Lease> await(CompletableFuture<Optional<Lease>> pending) throws InterruptedException {
         try {
-            return UserCallbacks.get(asked).map(this::forCaller);
+            return UserCallbacks.get(pending).map(this::forCaller);
         } catch (InterruptedException interrupted) {
-            withdraw(asked);
+            withdraw(pending);
             throw interrupted;
         } catch (ExecutionException failed) {
             throw UserCallbacks.thrown(failed);
         }
     }
 
-    private static Duration checked(Duration wait) {
+    private static Duration checkWait(Duration wait) {
         if (wait.isNegative()) {
             throw new IllegalArgumentException("a timeout is not negative, but this is " + wait);
         }
-        return wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait;
+        return wait.compareTo(MAX_WAIT) > 0 ? MAX_WAIT : wait;
     }
 
     private static IllegalStateException emptyWithoutLimit() {

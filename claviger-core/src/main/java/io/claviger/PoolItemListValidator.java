@@ -11,24 +11,24 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Makes the callers of a pool agree on its items (I4).
+ * Checks that all callers of a pool name the same items (I4).
  *
- * <p>The record has the items, and the greatest token of a permit whose holder has confirmed them. The pool is in use
- * with these items while a permit up to that token is held. Each write is conditional, so a caller that replaces the
- * items of an idle pool cannot overlook a caller that confirms them at the same moment.
+ * <p>The pool's record stores the items, and the greatest token of a permit whose holder has confirmed them. The pool
+ * is in use with these items while a permit up to that token is held. Each write is conditional, so a caller that
+ * replaces the items of an idle pool cannot overlook a caller that confirms them at the same moment.
  */
-final class PoolRecord {
+final class PoolItemListValidator {
     private static final int FORMAT = 1;
-    private static final int ITEMS_IN_A_MESSAGE = 12;
+    private static final int MAX_ITEMS_IN_MESSAGE = 12;
 
-    private record Stored(List<String> items, long token, long version) {}
+    private record StoredItems(List<String> items, long token, long version) {}
 
     private final LockClient client;
     private final String pool;
     private final String key;
     private final List<String> items;
 
-    PoolRecord(LockClient client, String pool, List<String> items) {
+    PoolItemListValidator(LockClient client, String pool, List<String> items) {
         this.client = client;
         this.pool = pool;
         this.key = DerivedNames.poolRecord(pool);
@@ -49,8 +49,9 @@ final class PoolRecord {
             }
             FormFields fields = FormFields.ofFormat(FORMAT).add("token", token);
             items.forEach(item -> fields.add("item", item));
-            long version = stored.map(Stored::version).orElse(KeyValueStore.ABSENT);
-            // The retries end: each follows a write of another holder, and the first with a later permit decides.
+            long version = stored.map(StoredItems::version).orElse(KeyValueStore.ABSENT);
+            // The retries are finite: each follows a write by another holder, and the first write under a later permit
+            // ends them.
             return client.keyValues()
                     .ifHolding(permit)
                     .atomicPutAsync(key, Value.text(fields.encoded()), version)
@@ -59,16 +60,16 @@ final class PoolRecord {
         });
     }
 
-    private CompletableFuture<Optional<Stored>> readChecked() {
+    private CompletableFuture<Optional<StoredItems>> readChecked() {
         return client.keyValues().getAsync(key).thenCompose(entry -> {
-            Optional<Stored> stored = entry.map(this::read);
+            Optional<StoredItems> stored = entry.map(this::read);
             if (stored.isEmpty() || agrees(stored.get())) {
                 return CompletableFuture.completedFuture(stored);
             }
             return client.holdersAsync(pool).thenApply(holders -> {
                 if (holders.stream().anyMatch(holder -> holder.token().value() <= stored.get().token)) {
                     throw new RejectedException("the pool '" + pool + "' is in use with the items "
-                            + listed(stored.get().items) + ", but this caller names " + listed(items)
+                            + formatItems(stored.get().items) + ", but this caller names " + formatItems(items)
                             + ". Name the same items, or change them while the pool is idle");
                 }
                 return stored;
@@ -76,24 +77,24 @@ final class PoolRecord {
         });
     }
 
-    private boolean agrees(Stored stored) {
+    private boolean agrees(StoredItems stored) {
         return Set.copyOf(stored.items).equals(Set.copyOf(items));
     }
 
-    private Stored read(Entry entry) {
+    private StoredItems read(Entry entry) {
         try {
             FormFields fields = FormFields.read(entry.value().asBytes(), FORMAT);
-            return new Stored(fields.all("item"), fields.number("token"), entry.version());
-        } catch (IllegalArgumentException foreign) {
+            return new StoredItems(fields.all("item"), fields.number("token"), entry.version());
+        } catch (IllegalArgumentException unreadable) {
             throw new RejectedException("the record '" + key + "' is damaged or comes from a newer version."
                     + " Upgrade Claviger, or delete the record");
         }
     }
 
-    private static String listed(List<String> items) {
-        int more = items.size() - ITEMS_IN_A_MESSAGE;
+    private static String formatItems(List<String> items) {
+        int more = items.size() - MAX_ITEMS_IN_MESSAGE;
         return more <= 0
                 ? String.join(",", items)
-                : String.join(",", items.subList(0, ITEMS_IN_A_MESSAGE)) + " and " + more + " more";
+                : String.join(",", items.subList(0, MAX_ITEMS_IN_MESSAGE)) + " and " + more + " more";
     }
 }

@@ -8,26 +8,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** A lease that reports its end to a {@link LockListener}. */
-final class ReportingLease implements Lease {
+final class InstrumentedLease implements Lease {
     private final Lease lease;
     private final LockListener.Use use;
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    private ReportingLease(Lease lease, LockListener.Use use) {
+    private InstrumentedLease(Lease lease, LockListener.Use use) {
         this.lease = lease;
         this.use = use;
     }
 
     static Lease of(Lease granted, LockListener.Use use) {
-        ReportingLease lease = new ReportingLease(granted, use);
+        InstrumentedLease lease = new InstrumentedLease(granted, use);
         UserCallbacks.runHere(() -> use.granted(lease));
         granted.onLost(lease::lost);
         return lease;
     }
 
-    /** Returns the lease as its own backend knows it. */
+    /** Returns the underlying lease of the backend. */
     static Lease unwrap(Lease lease) {
-        return lease instanceof ReportingLease reporting ? unwrap(reporting.lease) : lease;
+        return lease instanceof InstrumentedLease instrumented ? unwrap(instrumented.lease) : lease;
     }
 
     private void lost(LossReason reason) {

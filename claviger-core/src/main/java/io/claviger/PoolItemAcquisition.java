@@ -15,15 +15,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * One request for an item of a {@link Pool}.
+ * Acquires one item of a {@link Pool}.
  *
  * <p>The pool's name is a semaphore with a permit for each item, which keeps the callers in order. Each item is a mutex,
- * and that alone keeps two holders apart. The holder of a permit normally finds a free item at once. It finds none if an
- * item outlasts its permit, after a loss or for a minimum time. It then waits for all items, and keeps the first.
+ * which alone guarantees that the item has only one holder. The holder of a permit normally finds a free item at once.
+ * It finds none if an item outlasts its permit, after a loss or during a minimum hold time. It then waits for all
+ * items, and keeps the first one that is granted.
  */
-final class PoolAcquisition {
-    /** Other callers can move from item to item behind a search, so a request that must not wait searches again. */
-    private static final int SEARCHES_OF_A_TRY = 2;
+final class PoolItemAcquisition {
+    /** Other callers can switch items during a search, so a request that must not wait searches again. */
+    private static final int SEARCHES_PER_TRY = 2;
 
     private final LockClient client;
     private final TimeSource time;
@@ -32,13 +33,13 @@ final class PoolAcquisition {
     private final LockOptions options;
     private final Optional<Duration> wait;
     private final long startNanos;
-    private final PoolRecord record;
+    private final PoolItemListValidator itemValidator;
     private final CompletableFuture<Optional<Lease>> result = new CompletableFuture<>();
 
     /** Whether an item, the timeout or a failure has decided the request. */
     private final AtomicBoolean decided = new AtomicBoolean();
 
-    PoolAcquisition(LockClient client, String pool, List<String> items, LockOptions options, Optional<Duration> wait) {
+    PoolItemAcquisition(LockClient client, String pool, List<String> items, LockOptions options, Optional<Duration> wait) {
         this.client = client;
         this.time = client.backend().time();
         this.pool = pool;
@@ -46,40 +47,40 @@ final class PoolAcquisition {
         this.options = options;
         this.wait = wait;
         this.startNanos = time.nanoTime();
-        this.record = new PoolRecord(client, pool, items);
+        this.itemValidator = new PoolItemListValidator(client, pool, items);
     }
 
     /** Returns the outcome. Cancelling it withdraws the request. */
     CompletableFuture<Optional<Lease>> start() {
-        // The permit has no lease and no minimum time: it lasts while this client wants or has an item.
-        LockOptions ofPermit =
+        // The permit has no lease and no minimum hold time: it lasts while this client waits for an item or holds one.
+        LockOptions permitOptions =
                 options.actor().map(LockOptions.DEFAULT::withActor).orElse(LockOptions.DEFAULT);
-        CompletableFuture<Optional<Lease>> asked = ask(client.semaphore(pool, items.size(), ofPermit), wait);
-        // A caller with other items should not wait for its turn to learn that.
-        CompletableFuture<?> checked = record.check();
+        CompletableFuture<Optional<Lease>> request = acquire(client.semaphore(pool, items.size(), permitOptions), wait);
+        // A caller that names different items should fail without waiting for a permit.
+        CompletableFuture<?> checked = itemValidator.check();
         checked.whenComplete((agreed, failure) -> {
-            // The refusal of the permit names the missing role better than that of the record.
+            // The denial of the permit describes the missing role better than the denial of the record.
             if (failure != null
                     && UserCallbacks.cause(failure) instanceof RejectedException
                     && !Reasons.has(failure, Denial.ROLE)
-                    && asked.cancel(true)) {
+                    && request.cancel(true)) {
                 result.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
-        asked.whenComplete((permit, failure) -> {
+        request.whenComplete((permit, failure) -> {
             if (failure == null) {
-                permit.ifPresentOrElse(this::admitted, () -> then(checked, () -> result.complete(Optional.empty())));
-            } else if (UserCallbacks.cause(failure) instanceof RejectedException refusal
-                    && !Reasons.has(refusal, Denial.ROLE)) {
-                then(checked, () -> result.completeExceptionally(explained(refusal)));
-            } else if (!asked.isCancelled()) {
+                permit.ifPresentOrElse(this::onPermitGranted, () -> afterCheck(checked, () -> result.complete(Optional.empty())));
+            } else if (UserCallbacks.cause(failure) instanceof RejectedException rejection
+                    && !Reasons.has(rejection, Denial.ROLE)) {
+                afterCheck(checked, () -> result.completeExceptionally(explained(rejection)));
+            } else if (!request.isCancelled()) {
                 result.completeExceptionally(UserCallbacks.cause(failure));
             }
         });
         return result;
     }
 
-    private void then(CompletableFuture<?> checked, Runnable next) {
+    private void afterCheck(CompletableFuture<?> checked, Runnable next) {
         checked.whenComplete((agreed, failure) -> {
             if (failure == null) {
                 next.run();
@@ -89,32 +90,32 @@ final class PoolAcquisition {
         });
     }
 
-    private RejectedException explained(RejectedException refusal) {
-        if (!Reasons.has(refusal, Rejection.CAPACITY_MISMATCH)) {
-            return refusal;
+    private RejectedException explained(RejectedException rejection) {
+        if (!Reasons.has(rejection, Rejection.CAPACITY_MISMATCH)) {
+            return rejection;
         }
         return new RejectedException("'" + pool + "' is in use, but not as a pool of " + items.size()
                 + " items. Name the same items as its other callers, or give the pool another name");
     }
 
-    private void admitted(Lease permit) {
+    private void onPermitGranted(Lease permit) {
         result.whenComplete((lease, failure) -> {
             if (failure != null) {
                 permit.releaseAsync();
             }
         });
         permit.onLost(reason -> fail(permit, new LeaseLostException(pool, reason)));
-        on(permit, CompletableFuture.completedFuture(permit).thenCompose(record::confirm), agreed -> search(permit, 0));
+        afterStep(permit, CompletableFuture.completedFuture(permit).thenCompose(itemValidator::confirm), agreed -> search(permit, 0));
     }
 
     private void search(Lease permit, int tried) {
-        boolean isTry = left().filter(Duration::isZero).isPresent();
+        boolean isTry = remaining().filter(Duration::isZero).isPresent();
         if (result.isDone()) {
             return;
         }
-        if (tried < items.size() * (isTry ? SEARCHES_OF_A_TRY : 1)) {
+        if (tried < items.size() * (isTry ? SEARCHES_PER_TRY : 1)) {
             String item = items.get(tried % items.size());
-            on(
+            afterStep(
                     permit,
                     lockOf(item).tryAcquireAsync(),
                     lease -> lease.ifPresentOrElse(
@@ -129,9 +130,9 @@ final class PoolAcquisition {
     private void waitForAny(Lease permit) {
         AtomicInteger waiting = new AtomicInteger(items.size());
         for (String item : items) {
-            on(
+            afterStep(
                     permit,
-                    ask(lockOf(item), left()),
+                    acquire(lockOf(item), remaining()),
                     lease -> lease.ifPresentOrElse(granted -> deliver(permit, item, granted), () -> {
                         if (waiting.decrementAndGet() == 0) {
                             giveUp(permit);
@@ -167,7 +168,7 @@ final class PoolAcquisition {
     }
 
     /** Continues after a step. A failure of the step or of its continuation ends the request. */
-    private <T> void on(Lease permit, CompletableFuture<T> step, Consumer<T> next) {
+    private <T> void afterStep(Lease permit, CompletableFuture<T> step, Consumer<T> next) {
         step.thenAccept(next).whenComplete((done, failure) -> {
             if (failure != null) {
                 fail(permit, UserCallbacks.cause(failure));
@@ -176,13 +177,15 @@ final class PoolAcquisition {
     }
 
     /** Sends a request that is withdrawn when the outcome is known. */
-    private CompletableFuture<Optional<Lease>> ask(DistributedLock lock, Optional<Duration> limit) {
-        CompletableFuture<Optional<Lease>> asked = lock.acquireAsync(limit.orElse(RequestedLock.LONGEST_WAIT));
-        result.whenComplete((lease, failure) -> asked.cancel(true));
-        return asked;
+    private CompletableFuture<Optional<Lease>> acquire(DistributedLock lock, Optional<Duration> limit) {
+        CompletableFuture<Optional<Lease>> request = lock.acquireAsync(limit.orElse(AbstractDistributedLock.MAX_WAIT));
+        result.whenComplete((lease, failure) -> request.cancel(true));
+        return request;
     }
 
-    /** Items have no actor: a wait for all of them needs only one, which the search for deadlocks cannot know. */
+    /**
+     * Items have no actor: the request waits for all of them but needs only one, which deadlock detection cannot know.
+     */
     private DistributedLock lockOf(String item) {
         return client.lock(
                 DerivedNames.itemLock(pool, item),
@@ -190,7 +193,7 @@ final class PoolAcquisition {
                         options.lease(), options.renewal(), Optional.empty(), options.atLeast(), options.atMost()));
     }
 
-    private Optional<Duration> left() {
+    private Optional<Duration> remaining() {
         return wait.map(limit -> limit.minusNanos(time.nanoTime() - startNanos))
                 .map(left -> left.isNegative() ? Duration.ZERO : left);
     }

@@ -9,17 +9,17 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** A {@link LockClient} over any {@link LockBackend}. */
-final class BackendClient implements LockClient {
+/** Implements {@link LockClient} on top of any {@link LockBackend}. */
+final class BackendLockClient implements LockClient {
     private final LockBackend backend;
 
-    BackendClient(LockBackend backend) {
+    BackendLockClient(LockBackend backend) {
         this.backend = backend;
     }
 
     @Override
     public DistributedLock lock(String name, LockOptions options) {
-        return new BackendLock(backend, checked(name), 1, 1, options);
+        return new BackendLock(backend, checkName(name), 1, 1, options);
     }
 
     @Override
@@ -28,16 +28,16 @@ final class BackendClient implements LockClient {
         if (capacity < 1) {
             throw new IllegalArgumentException("a capacity is at least 1, but this is " + capacity);
         }
-        return new BackendLock(backend, checked(name), 1, capacity, options);
+        return new BackendLock(backend, checkName(name), 1, capacity, options);
     }
 
     @Override
     public DistributedReadWriteLock readWriteLock(String name, LockOptions options) {
         require(Capability.READ_WRITE_LOCKS);
         int all = Limits.READ_WRITE_CAPACITY;
-        DistributedLock read = new BackendLock(backend, checked(name), 1, all, options);
+        DistributedLock read = new BackendLock(backend, checkName(name), 1, all, options);
         DistributedLock write = new BackendLock(backend, name, all, all, options);
-        return new ReadWrite(name, read, write);
+        return new ReadWriteLockPair(name, read, write);
     }
 
     @Override
@@ -57,31 +57,31 @@ final class BackendClient implements LockClient {
 
     @Override
     public List<Holder> holders(String name) {
-        return UserCallbacks.join(backend.holders(checked(name)));
+        return UserCallbacks.join(backend.holders(checkName(name)));
     }
 
     @Override
     public CompletableFuture<List<Holder>> holdersAsync(String name) {
-        return onExecutor(backend.executor(), backend.holders(checked(name)));
+        return onExecutor(backend.executor(), backend.holders(checkName(name)));
     }
 
     /** Returns a copy of a future whose dependent stages run on the executor, so that they may block. */
     static <T> CompletableFuture<T> onExecutor(Executor executor, CompletableFuture<T> source) {
-        CompletableFuture<T> told = new CompletableFuture<>();
+        CompletableFuture<T> copy = new CompletableFuture<>();
         UserCallbacks.whenDone(executor, source, (value, failure) -> {
             if (failure != null) {
-                told.completeExceptionally(UserCallbacks.cause(failure));
+                copy.completeExceptionally(UserCallbacks.cause(failure));
             } else {
-                told.complete(value);
+                copy.complete(value);
             }
         });
-        return told;
+        return copy;
     }
 
     @Override
     public KeyValueStore keyValues() {
         require(Capability.KEY_VALUE);
-        return new BackendKeyValues(backend);
+        return new BackendKeyValueStore(backend);
     }
 
     @Override
@@ -99,7 +99,7 @@ final class BackendClient implements LockClient {
         backend.close();
     }
 
-    private record ReadWrite(String name, DistributedLock readLock, DistributedLock writeLock)
+    private record ReadWriteLockPair(String name, DistributedLock readLock, DistributedLock writeLock)
             implements DistributedReadWriteLock {}
 
     private void require(Capability capability) {
@@ -108,7 +108,7 @@ final class BackendClient implements LockClient {
         }
     }
 
-    static String checked(String name) {
+    static String checkName(String name) {
         if (name.isEmpty() || !Limits.isWellFormed(name, Limits.MAX_NAME_LENGTH)) {
             throw new IllegalArgumentException("a name has 1 to " + Limits.MAX_NAME_LENGTH
                     + " characters of well-formed Unicode, but this one has " + name.length());

@@ -8,13 +8,13 @@ import java.util.NoSuchElementException;
 import java.util.function.Function;
 
 /** Iterates over the records of a listing, with one page at a time in memory. */
-final class PagedEntries implements Iterator<Entry> {
+final class PagedEntryIterator implements Iterator<Entry> {
     private final Function<ListOptions, Page> read;
     private ListOptions options;
     private Page page;
     private Iterator<Entry> entries;
 
-    PagedEntries(Function<ListOptions, Page> read, ListOptions options) {
+    PagedEntryIterator(Function<ListOptions, Page> read, ListOptions options) {
         this.read = read;
         this.options = options;
         this.page = read.apply(options);

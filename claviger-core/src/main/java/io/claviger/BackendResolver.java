@@ -14,9 +14,10 @@ import java.util.TreeSet;
  * Finds the backend for a URI by its scheme.
  *
  * <p>Claviger's own providers are found by name, because most tools that build one jar keep only one of the files that
- * {@link ServiceLoader} reads. Their own files serve programs that use that loader, and tools that remove unused classes.
+ * {@link ServiceLoader} reads. They still have service files, for programs that use that loader and for tools that
+ * remove unused classes.
  */
-final class Backends {
+final class BackendResolver {
     /** The classes by scheme. Each name is one literal, so that a tool that relocates packages rewrites it. */
     private static final Map<String, String> BUNDLED = Map.of(
             "local", "io.claviger.local.LocalBackendProvider",
@@ -27,17 +28,17 @@ final class Backends {
             "jdbc", "io.claviger.postgresql.PostgresBackendProvider$OfJdbc",
             "dynamodb", "io.claviger.dynamodb.DynamoBackendProvider");
 
-    private Backends() {}
+    private BackendResolver() {}
 
     static LockClient connect(String given) {
-        // The backend judges the end of the text, which may belong to a name.
+        // The end of the text may be part of a name, so it is left for the backend to validate.
         boolean beginsWithScheme = !given.isEmpty() && Character.isLetter(given.charAt(0));
         String uri = beginsWithScheme ? given : StrayCharacters.remove(given);
         int colon = uri.indexOf(':');
         String scheme = uri.substring(0, Math.max(colon, 0));
         LockBackendProvider provider =
                 bundled(scheme).or(() -> registered(scheme)).orElseThrow(() -> unknownScheme(uri));
-        return new BackendClient(provider.open(uri.substring(colon + 1)));
+        return new BackendLockClient(provider.open(uri.substring(colon + 1)));
     }
 
     private static Optional<LockBackendProvider> bundled(String scheme) {
@@ -67,7 +68,7 @@ final class Backends {
     }
 
     private static ServiceLoader<LockBackendProvider> registered() {
-        return ServiceLoader.load(LockBackendProvider.class, Backends.class.getClassLoader());
+        return ServiceLoader.load(LockBackendProvider.class, BackendResolver.class.getClassLoader());
     }
 
     private static IllegalArgumentException unknownScheme(String uri) {

@@ -26,20 +26,20 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * A {@link KeyValueStore} over any {@link KeyValueBackend}. It checks the arguments and offers each operation in a
- * blocking and an asynchronous form.
+ * Implements {@link KeyValueStore} on top of any {@link KeyValueBackend}. It checks the arguments and offers each
+ * operation in a blocking and an asynchronous form.
  */
-final class BackendKeyValues implements KeyValueStore {
+final class BackendKeyValueStore implements KeyValueStore {
     private final LockBackend client;
     private final KeyValueBackend backend;
     private final Executor executor;
     private final Optional<WriteGuard> guard;
 
-    BackendKeyValues(LockBackend client) {
+    BackendKeyValueStore(LockBackend client) {
         this(client, Optional.empty());
     }
 
-    private BackendKeyValues(LockBackend client, Optional<WriteGuard> guard) {
+    private BackendKeyValueStore(LockBackend client, Optional<WriteGuard> guard) {
         this.client = client;
         this.backend = client.keyValues();
         this.executor = client.executor();
@@ -56,7 +56,7 @@ final class BackendKeyValues implements KeyValueStore {
     @Override
     public CompletableFuture<Entry> putAsync(String key, Value value, PutOptions options) {
         return handOver(
-                backend.put(put(key, value, OptionalLong.empty(), options)).thenApply(BackendKeyValues::written));
+                backend.put(put(key, value, OptionalLong.empty(), options)).thenApply(BackendKeyValueStore::written));
     }
 
     @Override
@@ -127,25 +127,25 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public Page list(String prefix, ListOptions options) {
-        return UserCallbacks.join(backend.list(prefix(prefix), checked(options)));
+        return UserCallbacks.join(backend.list(prefix(prefix), checkOptions(options)));
     }
 
     @Override
     public CompletableFuture<Page> listAsync(String prefix, ListOptions options) {
-        return handOver(backend.list(prefix(prefix), checked(options)));
+        return handOver(backend.list(prefix(prefix), checkOptions(options)));
     }
 
     @Override
     public Iterable<Entry> entries(String prefix, ListOptions options) {
         prefix(prefix);
-        checked(options);
-        return () -> new PagedEntries(behind -> list(prefix, behind), options);
+        checkOptions(options);
+        return () -> new PagedEntryIterator(pageOptions -> list(prefix, pageOptions), options);
     }
 
     @Override
     public CompletableFuture<Void> forEachEntryAsync(String prefix, Consumer<? super Entry> action) {
         CompletableFuture<Void> end = new CompletableFuture<>();
-        readOn(prefix(prefix), ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT), action, end);
+        readPages(prefix(prefix), ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT), action, end);
         return end;
     }
 
@@ -162,7 +162,7 @@ final class BackendKeyValues implements KeyValueStore {
     /**
      * Reads one page, passes its records to the action, and then reads the next page. The action runs on the executor.
      */
-    private void readOn(
+    private void readPages(
             String prefix, ListOptions options, Consumer<? super Entry> action, CompletableFuture<Void> end) {
         UserCallbacks.whenDone(executor, backend.list(prefix, options), (page, failure) -> {
             if (failure != null) {
@@ -180,7 +180,7 @@ final class BackendKeyValues implements KeyValueStore {
             if (page.next().isEmpty()) {
                 end.complete(null);
             } else if (!end.isDone()) {
-                readOn(prefix, options.withAfter(page.next().get()), action, end);
+                readPages(prefix, options.withAfter(page.next().get()), action, end);
             }
         });
     }
@@ -189,20 +189,20 @@ final class BackendKeyValues implements KeyValueStore {
 
     @Override
     public KeyValueStore ifHolding(Lease lease) {
-        return new BackendKeyValues(
+        return new BackendKeyValueStore(
                 client,
                 Optional.of(new WriteGuard.OfLease(
-                        ReportingLease.unwrap(TimeLimitedLease.unwrap(PoolLease.unwrap(lease))))));
+                        InstrumentedLease.unwrap(TimeLimitedLease.unwrap(PoolLease.unwrap(lease))))));
     }
 
     @Override
     public KeyValueStore ifHolding(String name, FencingToken token) {
-        WriteGuard condition = new WriteGuard.OfToken(BackendClient.checked(name), token);
-        return new BackendKeyValues(client, Optional.of(condition));
+        WriteGuard condition = new WriteGuard.OfToken(BackendLockClient.checkName(name), token);
+        return new BackendKeyValueStore(client, Optional.of(condition));
     }
 
     private <T> CompletableFuture<T> handOver(CompletableFuture<T> source) {
-        return BackendClient.onExecutor(executor, source);
+        return BackendLockClient.onExecutor(executor, source);
     }
 
     private static String key(String key) {
@@ -214,15 +214,15 @@ final class BackendKeyValues implements KeyValueStore {
     }
 
     private static String prefix(String prefix) {
-        return beginning("a prefix", prefix);
+        return checkPartialKey("a prefix", prefix);
     }
 
-    private static ListOptions checked(ListOptions options) {
-        beginning("a key to list behind", options.after());
+    private static ListOptions checkOptions(ListOptions options) {
+        checkPartialKey("a key to list behind", options.after());
         return options;
     }
 
-    private static String beginning(String what, String text) {
+    private static String checkPartialKey(String what, String text) {
         if (!Limits.isWellFormed(text, MAX_KEY_LENGTH)) {
             throw new IllegalArgumentException(what + " has up to " + MAX_KEY_LENGTH
                     + " characters of well-formed Unicode, but this one has " + text.length());
@@ -230,10 +230,10 @@ final class BackendKeyValues implements KeyValueStore {
         return text;
     }
 
-    private static OptionalLong version(long expected, long lowest) {
-        if (expected < lowest || expected >= Limits.MAX_NUMBER) {
+    private static OptionalLong version(long expected, long min) {
+        if (expected < min || expected >= Limits.MAX_NUMBER) {
             throw new IllegalArgumentException(
-                    "an expected version is from " + lowest + " and below 2^53, but this is " + expected);
+                    "an expected version is from " + min + " and below 2^53, but this is " + expected);
         }
         return OptionalLong.of(expected);
     }

@@ -15,51 +15,54 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** A backend that reports its requests and leases to a {@link LockListener}, and leaves everything else to another one. */
-final class ReportingBackend implements LockBackend {
+/**
+ * A backend that reports its requests and leases to a {@link LockListener}, and delegates everything else to another
+ * backend.
+ */
+final class InstrumentedBackend implements LockBackend {
     private final LockBackend backend;
     private final LockListener listener;
 
-    ReportingBackend(LockBackend backend, LockListener listener) {
+    InstrumentedBackend(LockBackend backend, LockListener listener) {
         this.backend = backend;
         this.listener = listener;
     }
 
     /** Returns the backend behind all listeners. */
     static LockBackend unwrap(LockBackend backend) {
-        return backend instanceof ReportingBackend reporting ? unwrap(reporting.backend) : backend;
+        return backend instanceof InstrumentedBackend instrumented ? unwrap(instrumented.backend) : backend;
     }
 
     @Override
     public CompletableFuture<Optional<Lease>> acquire(AcquireRequest request) {
         LockListener.Use use = listener.requested(request);
-        CompletableFuture<Optional<Lease>> asked;
+        CompletableFuture<Optional<Lease>> pending;
         try {
-            asked = backend.acquire(request);
+            pending = backend.acquire(request);
         } catch (RuntimeException refused) {
             UserCallbacks.runHere(() -> use.failed(refused));
             throw refused;
         }
         // A future of the same class: a thread that waits for a response of a server also reads it.
-        CompletableFuture<Optional<Lease>> outcome = asked.newIncompleteFuture();
-        asked.whenComplete((lease, failure) -> {
+        CompletableFuture<Optional<Lease>> outcome = pending.newIncompleteFuture();
+        pending.whenComplete((lease, failure) -> {
             if (failure != null) {
                 UserCallbacks.runHere(() -> use.failed(UserCallbacks.cause(failure)));
                 outcome.completeExceptionally(failure);
             } else {
-                Optional<Lease> reporting = lease.map(granted -> ReportingLease.of(granted, use));
+                Optional<Lease> instrumented = lease.map(granted -> InstrumentedLease.of(granted, use));
                 if (lease.isEmpty()) {
                     UserCallbacks.runHere(use::notGranted);
                 }
-                if (!outcome.complete(reporting)) {
+                if (!outcome.complete(instrumented)) {
                     // The caller cancelled the request while the grant was on its way (S9).
-                    reporting.ifPresent(Lease::closeUnused);
+                    instrumented.ifPresent(Lease::closeUnused);
                 }
             }
         });
         outcome.whenComplete((lease, failure) -> {
             if (outcome.isCancelled()) {
-                asked.cancel(true);
+                pending.cancel(true);
             }
         });
         return outcome;

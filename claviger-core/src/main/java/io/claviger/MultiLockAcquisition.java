@@ -8,16 +8,16 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Acquires the locks of a {@link MultiLock} asynchronously. Each lock is requested when the previous one is held. */
-final class MultiAcquisition {
+final class MultiLockAcquisition {
     private final List<DistributedLock> locks;
-    private final GrantFuture<MultiLease> result = GrantFuture.withdrawnBy(this::giveUp);
+    private final GrantFuture<MultiLease> result = GrantFuture.withdrawnBy(this::abort);
 
     /** Guarded by this, like {@code waiting}. */
     private final List<Lease> held = new ArrayList<>();
 
     private @Nullable CompletableFuture<Lease> waiting;
 
-    MultiAcquisition(List<DistributedLock> locks) {
+    MultiLockAcquisition(List<DistributedLock> locks) {
         this.locks = locks;
     }
 
@@ -29,7 +29,7 @@ final class MultiAcquisition {
      * Requests the locks in order. It uses a loop instead of recursion, so locks that are granted at once do not fill
      * the stack.
      */
-    void takeAll() {
+    void acquireAll() {
         while (true) {
             CompletableFuture<Lease> next;
             try {
@@ -42,24 +42,24 @@ final class MultiAcquisition {
                 waiting = next;
             }
             if (result.isDone()) {
-                giveUp();
+                abort();
             }
             if (!next.isDone()) {
                 next.whenComplete((lease, failure) -> {
-                    if (arrived(lease, failure)) {
-                        takeAll();
+                    if (onResult(lease, failure)) {
+                        acquireAll();
                     }
                 });
                 return;
             }
-            if (!next.handle(this::arrived).join()) {
+            if (!next.handle(this::onResult).join()) {
                 return;
             }
         }
     }
 
     /** Returns whether there is another lock to acquire. */
-    private boolean arrived(@Nullable Lease lease, @Nullable Throwable failure) {
+    private boolean onResult(@Nullable Lease lease, @Nullable Throwable failure) {
         if (lease == null) {
             fail(cause(failure));
             return false;
@@ -68,7 +68,7 @@ final class MultiAcquisition {
             held.add(lease);
         }
         if (result.isDone()) {
-            giveUp();
+            abort();
             return false;
         }
         if (heldCount() == locks.size()) {
@@ -85,7 +85,7 @@ final class MultiAcquisition {
     private void finish() {
         try {
             if (!result.deliver(MultiLock.complete(held))) {
-                giveUp();
+                abort();
             }
         } catch (LeaseLostException lost) {
             fail(lost);
@@ -95,14 +95,14 @@ final class MultiAcquisition {
     /** Releases the locks first, so that the stages of the caller find them free. */
     private void fail(Throwable failure) {
         try {
-            giveUp();
+            abort();
         } finally {
             result.completeExceptionally(failure);
         }
     }
 
     /** Withdraws the pending request and releases the locks that are held. Calling it again does no harm. */
-    private void giveUp() {
+    private void abort() {
         CompletableFuture<Lease> pending;
         List<Lease> leases;
         synchronized (this) {
