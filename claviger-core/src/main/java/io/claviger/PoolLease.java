@@ -1,7 +1,7 @@
 package io.claviger;
 
-import io.claviger.backend.LeaseLoss;
-import io.claviger.backend.LossListeners;
+import io.claviger.backend.LeaseLossCheck;
+import io.claviger.backend.LeaseLossListeners;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.spi.LockBackend;
 import java.time.Duration;
@@ -17,10 +17,10 @@ public final class PoolLease implements Lease {
     private final String item;
     private final Lease itemLease;
     private final Lease permit;
-    private final LossListeners listeners;
+    private final LeaseLossListeners listeners;
     private final AtomicBoolean lost = new AtomicBoolean();
 
-    private PoolLease(String item, Lease itemLease, Lease permit, LossListeners listeners) {
+    private PoolLease(String item, Lease itemLease, Lease permit, LeaseLossListeners listeners) {
         this.item = item;
         this.itemLease = itemLease;
         this.permit = permit;
@@ -28,7 +28,7 @@ public final class PoolLease implements Lease {
     }
 
     static PoolLease of(LockBackend backend, String item, Lease itemLease, Lease permit) {
-        PoolLease lease = new PoolLease(item, itemLease, permit, new LossListeners(backend.executor()));
+        PoolLease lease = new PoolLease(item, itemLease, permit, new LeaseLossListeners(backend.executor()));
         itemLease.onLost(reason -> {
             lease.lose(reason);
             // The next caller can have the permit now. It waits until an item is free.
@@ -96,7 +96,7 @@ public final class PoolLease implements Lease {
 
     @Override
     public void checkpoint() {
-        LeaseLoss.throwIfLost(permit);
+        LeaseLossCheck.throwIfLost(permit);
         itemLease.checkpoint();
     }
 

@@ -1,6 +1,6 @@
 package io.claviger;
 
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.ReentrantView;
@@ -155,7 +155,7 @@ public final class ReentrantDistributedLock extends ReentrantView implements Loc
         if (entry.end()) {
             entry.lease().release();
         } else if (!entry.lease().isValid() && entriesOfLock().isEmpty()) {
-            LeaseLoss.throwIfLost(entry.lease());
+            LeaseLossCheck.throwIfLost(entry.lease());
         }
     }
 

@@ -3,7 +3,7 @@ package io.claviger.client;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.AdminConnection.EndedException;
 import io.claviger.client.Connector.Ending;
 import io.claviger.engine.Event;
@@ -112,12 +112,12 @@ final class AdminServers {
 
     private static Response unlessDenied(Response response) {
         if (response instanceof Response.Denied denied) {
-            throw EngineErrors.notAllowed(denied.denial());
+            throw EngineErrorTranslator.notAllowed(denied.denial());
         }
         if (response instanceof Response.Told told
                 && told.event() instanceof Event.Rejected rejected
                 && !rejected.denial().isEmpty()) {
-            throw EngineErrors.denied(rejected);
+            throw EngineErrorTranslator.denied(rejected);
         }
         return response;
     }

@@ -2,7 +2,7 @@ package io.claviger.client;
 
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.Request;
@@ -41,7 +41,7 @@ final class PendingQuery<T> implements PendingRequest.Answer {
     @Override
     public void answered(Response response, SendTime sent) {
         if (response instanceof Response.Denied denied) {
-            outcome.completeExceptionally(EngineErrors.notAllowed(denied.denial()));
+            outcome.completeExceptionally(EngineErrorTranslator.notAllowed(denied.denial()));
         } else {
             outcome.complete(reader.apply(response));
         }

@@ -3,7 +3,7 @@ package io.claviger.client;
 import io.claviger.ClavigerException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.client.Connector.Ending;
 import io.claviger.client.PendingRequest.Cause;
@@ -207,7 +207,7 @@ final class Reconnection {
     /** Handles the refusal of a new session. A server that is full is asked again, unless {@link #open} still waits. */
     void refused(Event.Rejected refusal) {
         Rejection reason = refusal.reason();
-        String message = "the server refused to open a session: " + EngineErrors.describe(refusal);
+        String message = "the server refused to open a session: " + EngineErrorTranslator.describe(refusal);
         // The previous session of this client may still count for the limit of its identity.
         boolean passes = refusal.isAtLimit()
                 || reason == Rejection.NO_STORAGE

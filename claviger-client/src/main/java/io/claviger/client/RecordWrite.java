@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -50,7 +50,7 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
     public void answered(Event event, SendTime sent) {
         if (event instanceof Event.Rejected rejected) {
             outcome.completeExceptionally(
-                    rejected.denial().isEmpty() ? refusal(rejected.reason()) : EngineErrors.denied(rejected));
+                    rejected.denial().isEmpty() ? refusal(rejected.reason()) : EngineErrorTranslator.denied(rejected));
         } else {
             outcome.complete(reader.apply(event));
         }
@@ -65,7 +65,7 @@ final class RecordWrite<T> implements PendingRequest.CommandAnswer {
         if (reason == Rejection.NOT_HOLDING && guard.isPresent()) {
             return guard.get().refused(key);
         }
-        return new RejectedException("'" + key + "' was refused: " + EngineErrors.describe(reason));
+        return new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(reason));
     }
 
     @Override

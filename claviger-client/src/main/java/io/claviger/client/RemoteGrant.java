@@ -4,7 +4,7 @@ import io.claviger.IndeterminateException;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
 import io.claviger.backend.EncodedHandOff;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -145,7 +145,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
                 throw new LeaseLostException(
                         request.name(),
                         LossReason.RELEASED,
-                        "the hand-off was refused: " + EngineErrors.describe(rejected));
+                        "the hand-off was refused: " + EngineErrorTranslator.describe(rejected));
             }
             return Optional.empty();
         });

@@ -6,7 +6,7 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.client.PendingRequest.Cause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -249,7 +249,7 @@ final class RemoteRequest implements ClaimHandle {
             // The notification of the session's end follows. Then the request is sent again in the next session.
             return;
         } else if (event instanceof Event.Rejected || event instanceof Event.Deadlock) {
-            fail(EngineErrors.of(request, (Event.Reply) event));
+            fail(EngineErrorTranslator.of(request, (Event.Reply) event));
         } else {
             notHeld();
         }
@@ -472,7 +472,7 @@ final class RemoteRequest implements ClaimHandle {
 
     @Override
     public void dismissed(String denial) {
-        fail(EngineErrors.notAllowed(denial));
+        fail(EngineErrorTranslator.notAllowed(denial));
     }
 
     /** Does nothing. If a grant is lost before the caller gets it, this request is sent again. */

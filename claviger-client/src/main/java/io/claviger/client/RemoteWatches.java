@@ -1,7 +1,7 @@
 package io.claviger.client;
 
 import io.claviger.RejectedException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.engine.ChangeBatch;
 import io.claviger.engine.Selection;
@@ -142,7 +142,7 @@ final class RemoteWatches {
             RejectedException failure = new RejectedException(refused.message());
             feed.fail(
                     switch (refused.reason()) {
-                        case NOT_ALLOWED -> EngineErrors.notAllowed(refused.message());
+                        case NOT_ALLOWED -> EngineErrorTranslator.notAllowed(refused.message());
                         case TOO_MANY -> Reasons.attach(failure, Denial.LIMIT);
                         case TOO_LARGE -> failure;
                     });

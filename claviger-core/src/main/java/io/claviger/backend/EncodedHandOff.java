@@ -19,14 +19,14 @@ import java.util.zip.CRC32;
  * @param options the options of the lease. The text contains only the length of the lease and how it is renewed
  */
 public record EncodedHandOff(String name, OwnerKey ticket, LockOptions options) {
-    private static final String FORM = "claviger1";
+    private static final String FORMAT_PREFIX = "claviger1";
     private static final int PARTS = 6;
 
     /** Returns this lease as text. */
     public String encode() {
         String body = String.join(
                 ".",
-                FORM,
+                FORMAT_PREFIX,
                 ticket.text(),
                 Long.toString(options.lease().map(Duration::toNanos).orElse(0L)),
                 options.renewal().name().toLowerCase(java.util.Locale.ROOT),
@@ -42,8 +42,8 @@ public record EncodedHandOff(String name, OwnerKey ticket, LockOptions options) 
     public static EncodedHandOff decode(String text) {
         String whole = text.strip();
         String[] parts = whole.split("\\.", -1);
-        if (!parts[0].equals(FORM)) {
-            throw new IllegalArgumentException("this is no handed-off lease: its text begins with '" + FORM + ".'");
+        if (!parts[0].equals(FORMAT_PREFIX)) {
+            throw new IllegalArgumentException("this is no handed-off lease: its text begins with '" + FORMAT_PREFIX + ".'");
         }
         int end = whole.lastIndexOf('.');
         if (parts.length != PARTS || !checksum(whole.substring(0, end)).equals(parts[PARTS - 1])) {

@@ -43,15 +43,15 @@ public final class GrantFuture<T> extends CompletableFuture<T> {
     /**
      * Completes this future with the response to the request.
      *
-     * @return false if the user has given up; the grant must then be given back
+     * @return false if the user has given up; the grant must then be released
      */
-    public boolean deliver(T answer) {
+    public boolean deliver(T result) {
         if (isAbandoned()) {
             cancel(false);
             return false;
         }
-        delivered = answer;
-        return complete(answer);
+        delivered = result;
+        return complete(result);
     }
 
     private boolean isAbandoned() {

@@ -16,13 +16,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A lease with a time limit (SPEC O10). After the limit, its holder sees a loss, while the lease below it is still held
- * and renewed. Thread-safe.
+ * A lease with a time limit (SPEC O10). After the limit, its holder sees a loss, while the underlying lease is still
+ * held and renewed. Thread-safe.
  *
  * <p>Internal; may change in any release.
  */
 public final class TimeLimitedLease implements Lease {
-    private enum State {
+    private enum LimitState {
         WITHIN_LIMIT,
         EXCEEDED,
         LOST,
@@ -33,8 +33,8 @@ public final class TimeLimitedLease implements Lease {
     private final Duration limit;
     private final TimeSource time;
     private final long startNanos;
-    private final LossListeners listeners;
-    private final AtomicReference<State> state = new AtomicReference<>(State.WITHIN_LIMIT);
+    private final LeaseLossListeners listeners;
+    private final AtomicReference<LimitState> state = new AtomicReference<>(LimitState.WITHIN_LIMIT);
     private volatile TimeSource.Timer timer = () -> {};
 
     private TimeLimitedLease(LockBackend backend, Lease lease, Duration limit) {
@@ -42,7 +42,7 @@ public final class TimeLimitedLease implements Lease {
         this.limit = limit;
         this.time = backend.time();
         this.startNanos = time.nanoTime();
-        this.listeners = new LossListeners(backend.executor());
+        this.listeners = new LeaseLossListeners(backend.executor());
     }
 
     /** Starts the limit of a lease that was just granted. */
@@ -60,31 +60,31 @@ public final class TimeLimitedLease implements Lease {
 
     /** Returns the time until the limit of a lease; empty if it has none. */
     public static Optional<Duration> timeLeft(Lease lease) {
-        return lease instanceof TimeLimitedLease limited ? Optional.of(limited.left()) : Optional.empty();
+        return lease instanceof TimeLimitedLease limited ? Optional.of(limited.remaining()) : Optional.empty();
     }
 
-    private Duration left() {
+    private Duration remaining() {
         return Duration.ofNanos(Math.max(0, limit.toNanos() - (time.nanoTime() - startNanos)));
     }
 
     private void exceed() {
-        if (state.compareAndSet(State.WITHIN_LIMIT, State.EXCEEDED)) {
+        if (state.compareAndSet(LimitState.WITHIN_LIMIT, LimitState.EXCEEDED)) {
             listeners.lost(LossReason.EXPIRED);
         }
     }
 
     private void lost(LossReason reason) {
         timer.cancel();
-        if (state.updateAndGet(now -> now == State.EXCEEDED ? now : State.LOST) == State.LOST) {
+        if (state.updateAndGet(now -> now == LimitState.EXCEEDED ? now : LimitState.LOST) == LimitState.LOST) {
             listeners.lost(reason);
         }
     }
 
     private boolean isExceeded() {
-        if (left().isZero()) {
+        if (remaining().isZero()) {
             exceed();
         }
-        return state.get() == State.EXCEEDED;
+        return state.get() == LimitState.EXCEEDED;
     }
 
     private void checkLimit() {
@@ -102,13 +102,13 @@ public final class TimeLimitedLease implements Lease {
     private void endLimit() {
         timer.cancel();
         if (!isExceeded()) {
-            state.compareAndSet(State.WITHIN_LIMIT, State.RELEASED);
+            state.compareAndSet(LimitState.WITHIN_LIMIT, LimitState.RELEASED);
         }
     }
 
     @Override
     public Duration validity() {
-        return isExceeded() ? Duration.ZERO : Collections.min(List.of(left(), lease.validity()));
+        return isExceeded() ? Duration.ZERO : Collections.min(List.of(remaining(), lease.validity()));
     }
 
     @Override

@@ -61,7 +61,7 @@ public final class UserCallbacks {
      * Returns a future with the same result whose dependent stages run on an executor, so that they may block. A future
      * that is already complete is returned unchanged, because its stages run in the thread that adds them.
      */
-    public static <T> CompletableFuture<T> handOver(Executor executor, CompletableFuture<T> source) {
+    public static <T> CompletableFuture<T> onExecutor(Executor executor, CompletableFuture<T> source) {
         if (source.isDone()) {
             return source;
         }

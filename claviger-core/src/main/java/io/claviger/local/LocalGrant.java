@@ -5,7 +5,7 @@ import io.claviger.Lease;
 import io.claviger.LossReason;
 import io.claviger.RejectedException;
 import io.claviger.backend.EncodedHandOff;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.OwnerKey;
@@ -76,7 +76,7 @@ final class LocalGrant implements Grant {
         } else if (reply instanceof Event.Queued) {
             request.waitLimit().ifPresent(limit -> setLimit(limit.toNanos()));
         } else if (reply instanceof Event.Rejected || reply instanceof Event.Deadlock) {
-            fail(EngineErrors.of(request, reply));
+            fail(EngineErrorTranslator.of(request, reply));
         } else if (stopWaiting()) {
             outcome.complete(Optional.empty());
         }

@@ -1,7 +1,7 @@
 package io.claviger.local;
 
 import io.claviger.RejectedException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
@@ -106,7 +106,7 @@ final class LocalKeyValues implements KeyValueBackend {
             if (rejected.reason() == Rejection.NOT_HOLDING) {
                 throw guard.orElseThrow().refused(key);
             }
-            throw new RejectedException("'" + key + "' was refused: " + EngineErrors.describe(rejected.reason()));
+            throw new RejectedException("'" + key + "' was refused: " + EngineErrorTranslator.describe(rejected.reason()));
         } else if (!(reply instanceof Event.VersionMismatch)) {
             throw new IllegalStateException("no reply to a write: " + reply.getClass());
         }

@@ -4,7 +4,7 @@ import io.claviger.FencingToken;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.backend.LossListeners;
+import io.claviger.backend.LeaseLossListeners;
 import io.claviger.backend.UserCallbacks;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public final class BackendLease implements Lease {
     private final String name;
     private final long token;
     private final boolean exclusive;
-    private final LossListeners listeners;
+    private final LeaseLossListeners listeners;
 
     /** All fields below are guarded by this. */
     private State state = State.HELD;
@@ -61,7 +61,7 @@ public final class BackendLease implements Lease {
         this.name = name;
         this.token = token;
         this.exclusive = exclusive;
-        this.listeners = new LossListeners(backend.executor());
+        this.listeners = new LeaseLossListeners(backend.executor());
     }
 
     /**
@@ -200,7 +200,7 @@ public final class BackendLease implements Lease {
 
     @Override
     public CompletableFuture<Void> renewAsync() {
-        return UserCallbacks.handOver(backend.executor(), startRenewal(0));
+        return UserCallbacks.onExecutor(backend.executor(), startRenewal(0));
     }
 
     @Override
@@ -210,7 +210,7 @@ public final class BackendLease implements Lease {
 
     @Override
     public CompletableFuture<Void> renewAsync(Duration length) {
-        return UserCallbacks.handOver(backend.executor(), startRenewal(checked(length)));
+        return UserCallbacks.onExecutor(backend.executor(), startRenewal(checked(length)));
     }
 
     private long checked(Duration length) {
@@ -277,7 +277,7 @@ public final class BackendLease implements Lease {
 
     @Override
     public CompletableFuture<Void> releaseAsync() {
-        return UserCallbacks.handOver(backend.executor(), startRelease(false));
+        return UserCallbacks.onExecutor(backend.executor(), startRelease(false));
     }
 
     @Override
@@ -337,7 +337,7 @@ public final class BackendLease implements Lease {
 
     @Override
     public CompletableFuture<String> handOffAsync(Duration adoptable) {
-        return UserCallbacks.handOver(backend.executor(), startHandOff(adoptable));
+        return UserCallbacks.onExecutor(backend.executor(), startHandOff(adoptable));
     }
 
     private CompletableFuture<String> startHandOff(Duration adoptable) {

@@ -27,7 +27,7 @@ public final class Callbacks {
     }
 
     public static <T> CompletableFuture<T> handOver(Executor executor, CompletableFuture<T> source) {
-        return UserCallbacks.handOver(executor, source);
+        return UserCallbacks.onExecutor(executor, source);
     }
 
     public static <T> void whenDone(

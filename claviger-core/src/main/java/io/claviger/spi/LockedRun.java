@@ -3,7 +3,7 @@ package io.claviger.spi;
 import io.claviger.Lease;
 import io.claviger.LockedCall;
 import io.claviger.LockedTask;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.internal.holds.LockedTaskRunner;
 import java.util.Optional;
 
@@ -29,6 +29,6 @@ public final class LockedRun {
     }
 
     public static void throwIfLost(Lease lease) {
-        LeaseLoss.throwIfLost(lease);
+        LeaseLossCheck.throwIfLost(lease);
     }
 }

@@ -1,7 +1,7 @@
 package io.claviger.spi;
 
 import io.claviger.ClavigerException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Event;
 import io.claviger.engine.Rejection;
 
@@ -15,10 +15,10 @@ public final class Refusals {
     private Refusals() {}
 
     public static ClavigerException of(AcquireRequest request, Event.Reply refusal) {
-        return EngineErrors.of(request, refusal);
+        return EngineErrorTranslator.of(request, refusal);
     }
 
     public static String describe(Rejection reason) {
-        return EngineErrors.describe(reason);
+        return EngineErrorTranslator.describe(reason);
     }
 }

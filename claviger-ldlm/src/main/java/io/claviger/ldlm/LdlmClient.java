@@ -216,7 +216,7 @@ public final class LdlmClient implements AutoCloseable {
 
     /** Unlocks as {@link #unlock} does, without blocking. The future fails with the exceptions of {@code unlock}. */
     public CompletableFuture<Void> unlockAsync(String name, String key) {
-        return UserCallbacks.handOver(settings.executor(), locks.unlock(new LockKey(checked(name), key)));
+        return UserCallbacks.onExecutor(settings.executor(), locks.unlock(new LockKey(checked(name), key)));
     }
 
     /**
@@ -240,7 +240,7 @@ public final class LdlmClient implements AutoCloseable {
 
     /** Renews as {@link #renew} does, without blocking. The future fails with the exceptions of {@code renew}. */
     public CompletableFuture<LdlmLock> renewAsync(String name, String key, Duration lockTimeout) {
-        return UserCallbacks.handOver(
+        return UserCallbacks.onExecutor(
                 settings.executor(), locks.renew(new LockKey(checked(name), key), aboveZero(lockTimeout)));
     }
 

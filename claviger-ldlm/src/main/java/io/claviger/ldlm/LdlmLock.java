@@ -88,7 +88,7 @@ public sealed class LdlmLock permits LdlmLockContext {
 
     /** Unlocks as {@link #unlock()} does, without blocking. The future fails with the exceptions of {@code unlock}. */
     public final CompletableFuture<Void> unlockAsync() {
-        return holding == null ? release() : UserCallbacks.handOver(holding.executor(), release());
+        return holding == null ? release() : UserCallbacks.onExecutor(holding.executor(), release());
     }
 
     /**
@@ -111,7 +111,7 @@ public sealed class LdlmLock permits LdlmLockContext {
     /** Renews as {@link #renew} does, without blocking. The future fails with the exceptions of {@code renew}. */
     public final CompletableFuture<Void> renewAsync(Duration lockTimeout) {
         CompletableFuture<Void> restarted = restart(lockTimeout);
-        return holding == null ? restarted : UserCallbacks.handOver(holding.executor(), restarted);
+        return holding == null ? restarted : UserCallbacks.onExecutor(holding.executor(), restarted);
     }
 
     /** Does the same as {@link #renew}. LDLM's clients before version 1.1 use this name. */

@@ -3,7 +3,7 @@ package io.claviger.spring;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.SharedLease;
 import java.lang.reflect.Modifier;
@@ -65,7 +65,7 @@ final class LockedFuture {
 
     private static @Nullable Throwable lossOr(Lease lease, @Nullable Throwable failure) {
         try {
-            LeaseLoss.throwIfLost(lease);
+            LeaseLossCheck.throwIfLost(lease);
             return failure;
         } catch (LeaseLostException lost) {
             return lost;

@@ -1,7 +1,7 @@
 package io.claviger.spring;
 
 import io.claviger.CurrentLeases;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.internal.holds.ThreadHolds;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class OpenTransactions {
 
     /** Throws a {@link io.claviger.LeaseLostException} if a lock is lost under which a transaction has run. */
     static void throwIfLost(Object transaction) {
-        CurrentLeases.get().forEach(LeaseLoss::throwIfLost);
+        CurrentLeases.get().forEach(LeaseLossCheck::throwIfLost);
         for (RegistryHold hold : OF_THREAD.get().getOrDefault(transaction, List.of())) {
             if (hold.guardsTransactions()) {
                 hold.throwIfEnded();

@@ -3,7 +3,7 @@ package io.claviger.spring;
 import io.claviger.DistributedLock;
 import io.claviger.Lease;
 import io.claviger.LossReason;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.LockNamespace;
 import io.claviger.internal.holds.LockTarget;
@@ -255,7 +255,7 @@ final class ReactiveLock {
             });
             sink.onDispose(stopListening::run);
         });
-        return called.takeUntilOther(loss).doOnComplete(() -> LeaseLoss.throwIfLost(lease));
+        return called.takeUntilOther(loss).doOnComplete(() -> LeaseLossCheck.throwIfLost(lease));
     }
 
     private Flux<Object> call(ContextView context, SharedLease shared, Consumer<SharedLease> transaction) {

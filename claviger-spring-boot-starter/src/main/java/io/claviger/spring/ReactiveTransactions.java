@@ -1,7 +1,7 @@
 package io.claviger.spring;
 
 import io.claviger.Lease;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.internal.holds.SharedLease;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
@@ -108,7 +108,7 @@ final class ReactiveTransactions {
 
         @Override
         public Mono<Void> beforeCommit(boolean readOnly) {
-            return Mono.fromRunnable(() -> kept(false).ifPresent(shared -> LeaseLoss.throwIfLost(shared.lease())));
+            return Mono.fromRunnable(() -> kept(false).ifPresent(shared -> LeaseLossCheck.throwIfLost(shared.lease())));
         }
 
         @Override
@@ -138,7 +138,7 @@ final class ReactiveTransactions {
         public Mono<Void> beforeCommit(boolean readOnly) {
             return Mono.fromRunnable(() -> {
                 if (enter()) {
-                    LeaseLoss.throwIfLost(lease);
+                    LeaseLossCheck.throwIfLost(lease);
                 } else if (work.isCancelled()) {
                     throw new CancellationException("the call under the lock '" + lease.name() + "' was cancelled");
                 }

@@ -2,7 +2,7 @@ package io.claviger.spring;
 
 import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.internal.holds.LockTarget;
 import io.claviger.internal.holds.SharedLease;
@@ -116,7 +116,7 @@ final class RegistryHold extends ThreadHold {
 
     /** Counts a nested call. It can lengthen the time to live, but not shorten it. */
     void enter(Optional<Duration> wanted) {
-        LeaseLoss.throwIfLost(lease());
+        LeaseLossCheck.throwIfLost(lease());
         Duration rest = timer == null
                 ? lease().validity()
                 : Duration.ofNanos(timerEndNanos - backend.time().nanoTime());
@@ -166,7 +166,7 @@ final class RegistryHold extends ThreadHold {
             } else if (shared.leave()) {
                 lease().release();
             } else {
-                LeaseLoss.throwIfLost(lease());
+                LeaseLossCheck.throwIfLost(lease());
             }
         } catch (LeaseLostException lost) {
             throw new ConcurrentModificationException(

@@ -4,7 +4,7 @@ import io.claviger.LockChange;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.Watch;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.cli.output.LockWords;
 import io.claviger.engine.Limits;
 import io.claviger.internal.Denial;
@@ -73,7 +73,7 @@ final class UntilFree {
 
     private RejectedException hidden() {
         String pattern = LockWords.quoted(prefix.orElse("") + "*");
-        return EngineErrors.notAllowed("this identity may not see all locks of " + pattern
+        return EngineErrorTranslator.notAllowed("this identity may not see all locks of " + pattern
                 + ", so it cannot tell whether they are free. Add the role lock or read for " + pattern
                 + " to the access file, or use a longer prefix");
     }

@@ -7,8 +7,8 @@ import io.claviger.LeaseLostException;
 import io.claviger.LockedCall;
 import io.claviger.LockedTask;
 import io.claviger.LossReason;
-import io.claviger.backend.LeaseLoss;
-import io.claviger.backend.LossListeners;
+import io.claviger.backend.LeaseLossCheck;
+import io.claviger.backend.LeaseLossListeners;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -102,7 +102,7 @@ public final class LockedTaskRunner {
     private <E extends Exception> void run(LockedTask<E> task) throws E {
         try {
             runInterruptibly(task);
-            LeaseLoss.throwIfLost(lease);
+            LeaseLossCheck.throwIfLost(lease);
         } finally {
             awaitListeners();
         }
@@ -128,7 +128,7 @@ public final class LockedTaskRunner {
             return;
         }
         CountDownLatch returned = new CountDownLatch(1);
-        lease.onLost((LossListeners.Last) reason -> returned.countDown());
+        lease.onLost((LeaseLossListeners.FinalListener) reason -> returned.countDown());
         try {
             returned.await(LISTENERS_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException interrupted) {
@@ -138,7 +138,7 @@ public final class LockedTaskRunner {
 
     private boolean isLost() {
         try {
-            LeaseLoss.throwIfLost(lease);
+            LeaseLossCheck.throwIfLost(lease);
             return false;
         } catch (LeaseLostException lost) {
             return true;
@@ -156,7 +156,7 @@ public final class LockedTaskRunner {
      */
     private void reportLoss(Exception failed) {
         try {
-            LeaseLoss.throwIfLost(lease);
+            LeaseLossCheck.throwIfLost(lease);
         } catch (LeaseLostException lost) {
             if (isOurInterrupt(failed)) {
                 lost.addSuppressed(failed);

@@ -2,7 +2,7 @@ package io.claviger.internal.holds;
 
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
-import io.claviger.backend.LeaseLoss;
+import io.claviger.backend.LeaseLossCheck;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -81,7 +81,7 @@ public final class ThreadHolds {
             }
             hold.beforeSharing();
             if (!hold.hasTimeToLive()) {
-                LeaseLoss.throwIfLost(hold.lease());
+                LeaseLossCheck.throwIfLost(hold.lease());
             }
             if (hold.lease().isValid()
                     && shared.part().serves(wanted)

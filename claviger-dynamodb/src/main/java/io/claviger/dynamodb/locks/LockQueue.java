@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.dynamodb.items.Claim;
 import io.claviger.dynamodb.items.Holding;
 import io.claviger.dynamodb.items.Outcome;
@@ -338,7 +338,7 @@ final class LockQueue {
 
     /** Returns the refusal that the engine would give. A table has no sessions, so the session is 0. */
     private static ClavigerException otherCapacity(DynamoRequest head) {
-        return EngineErrors.of(head.asked, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
+        return EngineErrorTranslator.of(head.asked, new Event.Rejected(0, Rejection.CAPACITY_MISMATCH));
     }
 
     private UnavailableException unavailable(String why) {

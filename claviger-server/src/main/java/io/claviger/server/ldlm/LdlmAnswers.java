@@ -1,6 +1,6 @@
 package io.claviger.server.ldlm;
 
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
 import io.claviger.engine.Rejection;
@@ -79,7 +79,7 @@ final class LdlmAnswers {
             case TOO_MANY_SESSIONS -> unknown("there are " + Limits.MAX_SESSIONS + " sessions, the most allowed");
             case TOO_MANY_CLAIMS ->
                 unknown("the session has " + Limits.MAX_CLAIMS_PER_SESSION + " locks and waiters, the most allowed");
-            case NO_MEMORY, NO_STORAGE -> unknown(EngineErrors.describe(rejected.reason()));
+            case NO_MEMORY, NO_STORAGE -> unknown(EngineErrorTranslator.describe(rejected.reason()));
             default -> unknown("the request was refused: " + words(rejected.reason()));
         };
     }

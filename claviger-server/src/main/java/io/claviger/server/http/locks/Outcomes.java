@@ -2,7 +2,7 @@ package io.claviger.server.http.locks;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import io.claviger.backend.EngineErrors;
+import io.claviger.backend.EngineErrorTranslator;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView;
@@ -172,11 +172,11 @@ final class Outcomes {
             case NOT_HOLDING ->
                 Problem.NOT_HOLDING.answer(
                         "the lock in Claviger-Fence is not held with this token. " + ProtocolTexts.NOTHING_CHANGED);
-            case NO_STORAGE -> Problem.DISK_FULL.answer(EngineErrors.describe(reason));
-            case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(EngineErrors.describe(reason));
-            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(EngineErrors.describe(reason));
+            case NO_STORAGE -> Problem.DISK_FULL.answer(EngineErrorTranslator.describe(reason));
+            case NO_MEMORY, TOO_MANY_RECORDS -> Problem.MEMORY_FULL.answer(EngineErrorTranslator.describe(reason));
+            case TOO_MANY_SESSIONS, TOO_MANY_CLAIMS -> Problem.OVERLOADED.answer(EngineErrorTranslator.describe(reason));
             case TOO_MANY_WAITERS -> Problem.OVERLOADED.answer("the queue of the lock is full. Try again later");
-            default -> Problem.INVALID_VALUE.answer("the request was refused: " + EngineErrors.describe(reason));
+            default -> Problem.INVALID_VALUE.answer("the request was refused: " + EngineErrorTranslator.describe(reason));
         };
     }
 

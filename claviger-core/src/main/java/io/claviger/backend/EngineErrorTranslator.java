@@ -11,20 +11,20 @@ import io.claviger.internal.Reasons;
 import io.claviger.spi.AcquireRequest;
 import java.util.Locale;
 
-/** Translates the refusals of the engine into exceptions and messages. */
-public final class EngineErrors {
-    private EngineErrors() {}
+/** Translates the rejections of the engine into exceptions and messages. */
+public final class EngineErrorTranslator {
+    private EngineErrorTranslator() {}
 
-    /** Returns the exception for a request that was refused or that would wait forever. */
-    public static ClavigerException of(AcquireRequest request, Event.Reply refusal) {
-        if (refusal instanceof Event.Deadlock deadlock) {
+    /** Returns the exception for a request that was rejected or that would wait forever. */
+    public static ClavigerException of(AcquireRequest request, Event.Reply rejection) {
+        if (rejection instanceof Event.Deadlock deadlock) {
             return new DeadlockException(
                     request.name(),
                     deadlock.cycle().stream()
                             .map(wait -> new DeadlockException.Wait(wait.actor(), wait.name()))
                             .toList());
         }
-        Event.Rejected rejected = (Event.Rejected) refusal;
+        Event.Rejected rejected = (Event.Rejected) rejection;
         if (!rejected.denial().isEmpty()) {
             return denied(rejected);
         }
@@ -32,10 +32,10 @@ public final class EngineErrors {
         return Reasons.attach(new RejectedException(describe(request, reason)), reason);
     }
 
-    /** Returns the exception for a refusal with a denial: the client's identity lacks a role, or is at a limit. */
-    public static RejectedException denied(Event.Rejected refusal) {
+    /** Returns the exception for a rejection with a denial: the client's identity lacks a role, or is at a limit. */
+    public static RejectedException denied(Event.Rejected rejection) {
         return Reasons.attach(
-                new RejectedException(refusal.denial()), refusal.isAtLimit() ? Denial.LIMIT : Denial.ROLE);
+                new RejectedException(rejection.denial()), rejection.isAtLimit() ? Denial.LIMIT : Denial.ROLE);
     }
 
     /** Returns the exception for a query for which the client's identity lacks a role. */
@@ -43,9 +43,9 @@ public final class EngineErrors {
         return Reasons.attach(new RejectedException(denial), Denial.ROLE);
     }
 
-    /** Returns a message for a refusal. */
-    public static String describe(Event.Rejected refusal) {
-        return refusal.denial().isEmpty() ? describe(refusal.reason()) : refusal.denial();
+    /** Returns a message for a rejection. */
+    public static String describe(Event.Rejected rejection) {
+        return rejection.denial().isEmpty() ? describe(rejection.reason()) : rejection.denial();
     }
 
     private static String describe(AcquireRequest request, Rejection reason) {
@@ -61,7 +61,7 @@ public final class EngineErrors {
         };
     }
 
-    /** Returns a message for the reason of a refusal. */
+    /** Returns a message for the reason of a rejection. */
     public static String describe(Rejection reason) {
         return switch (reason) {
             case TOO_MANY_CLAIMS ->

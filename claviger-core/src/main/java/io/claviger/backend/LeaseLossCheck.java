@@ -3,9 +3,9 @@ package io.claviger.backend;
 import io.claviger.Lease;
 import io.claviger.LeaseLostException;
 
-/** Distinguishes the loss of a lease from its release. */
-public final class LeaseLoss {
-    private LeaseLoss() {}
+/** Checks whether a lease was lost, as opposed to released. */
+public final class LeaseLossCheck {
+    private LeaseLossCheck() {}
 
     /**
      * Returns normally unless a lease was lost. A lease that its holder released or handed off is not lost.

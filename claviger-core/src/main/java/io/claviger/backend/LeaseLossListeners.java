@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The listeners of one lease, which are called when it is lost. Thread-safe. */
-public final class LossListeners {
+public final class LeaseLossListeners {
     /** A listener that is called after all others have returned. */
-    public interface Last extends Consumer<LossReason> {}
+    public interface FinalListener extends Consumer<LossReason> {}
 
     private final Executor executor;
 
@@ -21,7 +21,7 @@ public final class LossListeners {
     private int running;
 
     /** Creates an empty list, whose listeners run on an executor. */
-    public LossListeners(Executor executor) {
+    public LeaseLossListeners(Executor executor) {
         this.executor = executor;
     }
 
@@ -30,7 +30,7 @@ public final class LossListeners {
         LossReason known;
         synchronized (this) {
             known = reason;
-            if (known == null || (listener instanceof Last && running > 0)) {
+            if (known == null || (listener instanceof FinalListener && running > 0)) {
                 List<Consumer<LossReason>> more = new ArrayList<>(waiting);
                 more.add(listener);
                 waiting = more;
@@ -42,33 +42,33 @@ public final class LossListeners {
     }
 
     /** Calls the listeners, each in a task of its own, so that a slow one does not delay the others. */
-    public void lost(LossReason why) {
+    public void lost(LossReason lossReason) {
         List<Consumer<LossReason>> now;
         synchronized (this) {
-            reason = why;
+            reason = lossReason;
             now = waiting.stream()
-                    .filter(listener -> !(listener instanceof Last))
+                    .filter(listener -> !(listener instanceof FinalListener))
                     .toList();
-            waiting = waiting.stream().filter(Last.class::isInstance).toList();
+            waiting = waiting.stream().filter(FinalListener.class::isInstance).toList();
             // This method counts as well, because there may be no other call to wait for.
             running = now.size() + 1;
         }
-        now.forEach(listener -> call(listener, why));
-        callLast(why);
+        now.forEach(listener -> call(listener, lossReason));
+        callLast(lossReason);
     }
 
-    private void call(Consumer<LossReason> listener, LossReason why) {
+    private void call(Consumer<LossReason> listener, LossReason lossReason) {
         UserCallbacks.run(executor, () -> {
             try {
-                listener.accept(why);
+                listener.accept(lossReason);
             } finally {
-                callLast(why);
+                callLast(lossReason);
             }
         });
     }
 
     /** Ends one call. If no other is running, calls the listeners that have waited for that. */
-    private void callLast(LossReason why) {
+    private void callLast(LossReason lossReason) {
         List<Consumer<LossReason>> last;
         synchronized (this) {
             running--;
@@ -78,6 +78,6 @@ public final class LossListeners {
             last = waiting;
             waiting = List.of();
         }
-        last.forEach(listener -> listener.accept(why));
+        last.forEach(listener -> listener.accept(lossReason));
     }
 }
