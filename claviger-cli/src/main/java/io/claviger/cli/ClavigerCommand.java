@@ -71,19 +71,19 @@ import picocli.CommandLine.RunLast;
         },
         usage = "claviger COMMAND")
 final class ClavigerCommand extends GroupCommand {
-    /** The sub-commands for one task. Scripts find their lists in the help by the first word of the heading. */
-    private record Task(String heading, List<Map.Entry<String, Class<?>>> commands) {}
+    /** The sub-commands of one category. Scripts find their lists in the help by the first word of the heading. */
+    private record CommandCategory(String heading, List<Map.Entry<String, Class<?>>> commands) {}
 
     /** The sub-commands, in the order of the help. */
-    private static final List<Task> TASKS = List.of(
-            new Task(
+    private static final List<CommandCategory> CATEGORIES = List.of(
+            new CommandCategory(
                     "Commands for jobs and records",
                     List.of(
                             Map.entry("run", RunCommand.class),
                             Map.entry("hold", HoldCommand.class),
                             Map.entry("once", OnceCommand.class),
                             Map.entry("kv", KvCommand.class))),
-            new Task(
+            new CommandCategory(
                     "Commands to inspect and revoke locks",
                     List.of(
                             Map.entry("ls", LsCommand.class),
@@ -94,7 +94,7 @@ final class ClavigerCommand extends GroupCommand {
                             Map.entry("sessions", SessionsCommand.class),
                             Map.entry("top", TopCommand.class),
                             Map.entry("unlock", UnlockCommand.class))),
-            new Task(
+            new CommandCategory(
                     "Commands for servers",
                     List.of(
                             Map.entry("serve", ServeCommand.class),
@@ -103,7 +103,7 @@ final class ClavigerCommand extends GroupCommand {
                             Map.entry("backup", BackupCommand.class),
                             Map.entry("restore", RestoreCommand.class),
                             Map.entry("bench", BenchCommand.class))),
-            new Task(
+            new CommandCategory(
                     "Commands for the setup",
                     List.of(
                             Map.entry("certs", CertsCommand.class),
@@ -117,13 +117,13 @@ final class ClavigerCommand extends GroupCommand {
 
     private static final List<Map.Entry<String, Class<?>>> COMMANDS = allCommands();
 
-    /** The sub-commands that look at all others. */
+    /** The sub-commands that inspect all others. */
     private static final Set<String> NEED_ALL = Set.of("completion", "doctor", "help");
 
     private static List<Map.Entry<String, Class<?>>> allCommands() {
         List<Map.Entry<String, Class<?>>> all = new ArrayList<>();
-        for (Task task : TASKS) {
-            all.addAll(task.commands());
+        for (CommandCategory category : CATEGORIES) {
+            all.addAll(category.commands());
         }
         return all;
     }
@@ -172,7 +172,7 @@ final class ClavigerCommand extends GroupCommand {
             claviger.addSubcommand(command.getKey(), declared);
         }
         root.usageMessage().commandListHeading("");
-        claviger.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByTask);
+        claviger.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByCategory);
         complete(root, new ArgumentRules());
         Converters.register(claviger);
         Converters.registerFiles(claviger, context.environment());
@@ -191,7 +191,7 @@ final class ClavigerCommand extends GroupCommand {
                 .setExecutionStrategy(parsed -> execute(parsed, context, sources))
                 .setParameterExceptionHandler((wrong, args) -> {
                     CommandLine command = wrong.getCommandLine();
-                    complain(command, errors.describe(wrong, List.of(args)));
+                    printError(command, errors.describe(wrong, List.of(args)));
                     // The help is about the command line, not about files.
                     if (!(wrong.getCause() instanceof BadOptionException)) {
                         command.getErr()
@@ -201,7 +201,7 @@ final class ClavigerCommand extends GroupCommand {
                 })
                 .setExecutionExceptionHandler((failure, command, parsed) -> {
                     if (failure instanceof BadOptionException wrong) {
-                        complain(command, errors.describe(wrong, command.getCommandSpec()));
+                        printError(command, errors.describe(wrong, command.getCommandSpec()));
                         return command.getCommandSpec().exitCodeOnInvalidInput();
                     }
                     // Any other exception is a bug. Users can send us its stack trace.
@@ -209,14 +209,14 @@ final class ClavigerCommand extends GroupCommand {
                 });
     }
 
-    private static String commandsByTask(Help help) {
+    private static String commandsByCategory(Help help) {
         StringBuilder page = new StringBuilder();
-        for (Task task : TASKS) {
+        for (CommandCategory category : CATEGORIES) {
             Map<String, Help> listed = new LinkedHashMap<>(help.subcommands());
             listed.keySet()
-                    .retainAll(task.commands().stream().map(Map.Entry::getKey).toList());
+                    .retainAll(category.commands().stream().map(Map.Entry::getKey).toList());
             if (!listed.isEmpty()) {
-                page.append(help.createHeading("%n" + task.heading() + "%n")).append(help.commandList(listed));
+                page.append(help.createHeading("%n" + category.heading() + "%n")).append(help.commandList(listed));
             }
         }
         return page.toString();
@@ -263,7 +263,7 @@ final class ClavigerCommand extends GroupCommand {
         warnings.addAll(warnings(parsed.commandSpec(), context));
         warnings.addAll(sources.warnings());
         warnings.addAll(sources.placeholderWarnings(last.getCommandSpec()));
-        warnings.forEach(warning -> complain(last, warning));
+        warnings.forEach(warning -> printError(last, warning));
         return new RunLast().execute(parsed);
     }
 
@@ -283,7 +283,7 @@ final class ClavigerCommand extends GroupCommand {
                 command.subcommands().values().stream().flatMap(sub -> variables(sub.getCommandSpec())));
     }
 
-    private static void complain(CommandLine command, String line) {
+    private static void printError(CommandLine command, String line) {
         PrintWriter err = command.getErr();
         err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(Urls.maskedIn(line)));
         err.flush();

@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class CompletionCommand implements Callable<Integer> {
     private static final String FISH_TYPED = "__fish_seen_subcommand_from ";
 
-    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
+    @SuppressWarnings("NullAway.Init") // CommandSpecFactory sets this field.
     private CommandSpec spec;
 
     @Argument(label = "SHELL", optional = true)
@@ -58,9 +58,9 @@ final class CompletionCommand implements Callable<Integer> {
         String complete = "complete -c claviger -n '" + String.join("; and ", conditions) + "'";
         for (OptionSpec option : command.options()) {
             if (!option.hidden()) {
-                boolean wantsValue = !option.typeInfo().isBoolean();
+                boolean takesValue = !option.typeInfo().isBoolean();
                 out.println(
-                        complete + " -l " + option.longestName().substring("--".length()) + (wantsValue ? " -r" : ""));
+                        complete + " -l " + option.longestName().substring("--".length()) + (takesValue ? " -r" : ""));
             }
         }
         command.subcommands().forEach((name, sub) -> {

@@ -26,8 +26,8 @@ public final class Main {
     public static void main(String[] args) {
         Supervisor.connect(args);
         NetworkSettings.apply();
-        if (System.getProperty(DatabaseTraining.PROPERTY) != null) {
-            DatabaseTraining.run();
+        if (System.getProperty(PostgresClassPreloader.PROPERTY) != null) {
+            PostgresClassPreloader.run();
         }
         switch (System.getProperty(ProgramName.PROPERTY, "claviger")) {
             case "tcpnetlock_do" -> {

@@ -24,7 +24,7 @@ final class TlsWarmUp {
         }
     }
 
-    /** Looks for an option of TLS, or for the CA of {@code certs init} if the files name the server. */
+    /** Checks for a TLS option, or for the CA of {@code certs init} if the files name the server. */
     static boolean isLikely(CliContext context, List<String> args) {
         boolean hasUrl = context.environment().containsKey("CLAVIGER_URL");
         for (String word : args) {

@@ -170,8 +170,8 @@ class AccessCommandsTest {
                 "1 | billing read *                            | Add the role read",
                 "1 | billing admin billing/42                  | Add the role admin",
             })
-    void checkNamesTheLineOrTheMissingRole(int status, String question, String answer) throws Exception {
-        assertThat(access(status, "check " + question).out()).contains(answer);
+    void checkNamesTheLineOrTheMissingRole(int status, String question, String response) throws Exception {
+        assertThat(access(status, "check " + question).out()).contains(response);
     }
 
     @Test

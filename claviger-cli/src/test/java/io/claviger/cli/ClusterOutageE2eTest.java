@@ -188,17 +188,17 @@ class ClusterOutageE2eTest {
     /** Repeats a question until its answer has all these parts, and returns that answer. */
     private static String await(Callable<String> question, String... parts) throws Exception {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        String answer = "";
-        while (System.nanoTime() - end < 0 && !List.of(parts).stream().allMatch(answer::contains)) {
+        String response = "";
+        while (System.nanoTime() - end < 0 && !List.of(parts).stream().allMatch(response::contains)) {
             Thread.sleep(100);
             try {
-                answer = question.call();
+                response = question.call();
             } catch (IOException changeOfLeader) {
-                answer = changeOfLeader.toString();
+                response = changeOfLeader.toString();
             }
         }
-        assertThat(answer).contains(parts);
-        return answer;
+        assertThat(response).contains(parts);
+        return response;
     }
 
     @Test
@@ -247,8 +247,8 @@ class ClusterOutageE2eTest {
     private void eachNodeHasItsFigures() throws Exception {
         await(
                 () -> {
-                    String answer = http("b", "GET /api/v1/server");
-                    JsonElement nodes = JsonParser.parseString(answer.substring(answer.indexOf('{')))
+                    String response = http("b", "GET /api/v1/server");
+                    JsonElement nodes = JsonParser.parseString(response.substring(response.indexOf('{')))
                             .getAsJsonObject()
                             .get("nodes");
                     List<String> fields = List.of("lag_entries", "uptime_seconds", "disk_seconds", "disk_full");

@@ -202,9 +202,9 @@ final class HostileClients implements AutoCloseable {
         rest.getOutputStream()
                 .write("POST /session HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n"
                         .getBytes(StandardCharsets.US_ASCII));
-        byte[] answer = new byte[4_096];
-        int length = rest.getInputStream().read(answer);
-        String text = new String(answer, 0, length, StandardCharsets.US_ASCII);
+        byte[] response = new byte[4_096];
+        int length = rest.getInputStream().read(response);
+        String text = new String(response, 0, length, StandardCharsets.US_ASCII);
         int cookie = text.toLowerCase(Locale.ROOT).indexOf("set-cookie: ") + "set-cookie: ".length();
         return text.substring(cookie, text.indexOf(';', cookie));
     }

@@ -86,10 +86,10 @@ class ServeSecurityE2eTest {
                 socket.setSoTimeout(20_000);
                 socket.getOutputStream()
                         .write((".auth,password:" + SECRET + "\nlock,name:a\n").getBytes(StandardCharsets.UTF_8));
-                BufferedReader answers =
+                BufferedReader responses =
                         new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-                assertThat(answers.readLine()).isEqualTo("ok");
-                assertThat(answers.readLine()).isEqualTo("ok");
+                assertThat(responses.readLine()).isEqualTo("ok");
+                assertThat(responses.readLine()).isEqualTo("ok");
             }
             assertThat(server.signal("TERM").err()).doesNotContain("WARNING", SECRET);
         }

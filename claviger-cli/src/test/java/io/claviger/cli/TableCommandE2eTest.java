@@ -172,9 +172,9 @@ class TableCommandE2eTest {
         assertThat(claviger("table", "list").out()).doesNotContain(table + " ");
     }
 
-    private Program.Result deleteAtTerminal(String answer) throws Exception {
+    private Program.Result deleteAtTerminal(String response) throws Exception {
         List<String> command = new ArrayList<>(
-                List.of("sh", "-c", "answer=$1; shift; echo \"$answer\" | script -qec \"$*\" /dev/null", "_", answer));
+                List.of("sh", "-c", "answer=$1; shift; echo \"$answer\" | script -qec \"$*\" /dev/null", "_", response));
         command.addAll(Program.command("claviger", "table", "delete", table));
         return Program.start(Emulated.environment(), command).await();
     }

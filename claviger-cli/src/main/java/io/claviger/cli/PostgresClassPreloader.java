@@ -17,11 +17,11 @@ import java.util.zip.ZipFile;
  * Loads the classes of a client of PostgreSQL, for the ahead-of-time cache that {@code lib/make-archive} records. An
  * installation has no database to learn them from.
  */
-final class DatabaseTraining {
-    /** The system property with a URL at which no database answers. Only {@code lib/make-archive} sets it. */
+final class PostgresClassPreloader {
+    /** The system property with a URL at which no database responds. Only {@code lib/make-archive} sets it. */
     static final String PROPERTY = "claviger.training.database";
 
-    private DatabaseTraining() {}
+    private PostgresClassPreloader() {}
 
     static void run() {
         QuietLogs.install();
