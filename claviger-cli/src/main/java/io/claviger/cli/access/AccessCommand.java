@@ -15,6 +15,6 @@ import io.claviger.cli.options.Command;
             ""
         },
         usage = "claviger access COMMAND",
-        subcommands = {AddCommand.class, RemoveCommand.class, ListCommand.class, CheckCommand.class},
+        subcommands = {AccessAddCommand.class, AccessRemoveCommand.class, AccessListCommand.class, AccessCheckCommand.class},
         footer = "A server with --access-file follows the changes of the file within 5 seconds.")
 public final class AccessCommand extends GroupCommand {}

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.Optional;
 
-/** Standard output as the only place of a new password. It is often redirected to a file. */
+/** Prints a new password to standard output, which gets its only copy. The output is often redirected to a file. */
 final class PasswordOutput {
     private final OutputStream out;
 

@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code claviger access check}: says whether an identity has a role for a name. It decides as the server does. */
+/** {@code claviger access check}: reports whether an identity has a role for a name. It decides as the server does. */
 @Command(
         name = "check",
         header = {
@@ -32,7 +32,7 @@ import java.util.Optional;
         usage = "claviger access check [options] IDENTITY ROLE NAME",
         footer = {"ROLE is lock, read, write or admin.", "Exit status: 0 allowed, 1 refused, 2 wrong argument or file."
         })
-final class CheckCommand extends FileCommand {
+final class AccessCheckCommand extends AccessFileCommand {
     @Argument(label = "IDENTITY")
     private String identityName = "";
 
@@ -42,13 +42,13 @@ final class CheckCommand extends FileCommand {
     @Argument(label = "NAME", index = 2)
     private String name = "";
 
-    CheckCommand(CliContext context) {
+    AccessCheckCommand(CliContext context) {
         super(context);
     }
 
     @Override
     int run(Path file) throws BadSecurityFileException {
-        Need need = need(valid(() -> Permission.role(role)));
+        Need operation = operationFor(valid(() -> Permission.role(role)));
         QuietLogs.install();
         AccessFile access = AccessFile.open(file, true);
         AccessRules rules = access.rules();
@@ -56,12 +56,12 @@ final class CheckCommand extends FileCommand {
                 ? rules.shared()
                 : rules.byName(identityName)
                         .orElseThrow(() -> new BadOptionException(
-                                unknown(identityName, file, rules.identities()) + " To list them: claviger access ls"));
+                                unknownIdentityMessage(identityName, file, rules.identities()) + " To list them: claviger access ls"));
         // Roles only add up, so one permission alone must be enough.
         for (Permission permission : identity.permissions()) {
             Identity reduced =
                     new Identity(identity.name(), identity.credentials(), List.of(permission), identity.limits());
-            if (need.isMet(caller(access, reduced), name)) {
+            if (operation.isMet(caller(access, reduced), name)) {
                 print(
                         permission.line() == 0
                                 ? "allowed, because " + file + " has no entry for the shared password"
@@ -70,13 +70,13 @@ final class CheckCommand extends FileCommand {
                 return 0;
             }
         }
-        print("refused: " + need.denial(caller(access, identity), name));
+        print("refused: " + operation.denial(caller(access, identity), name));
         warnOfPatterns(identity);
         return NOTHING;
     }
 
-    private Need need(Role asked) {
-        return switch (asked) {
+    private Need operationFor(Role requested) {
+        return switch (requested) {
             case LOCK -> Need.LOCK;
             case READ -> DerivedNames.ofItemLock(name).isPresent() ? Need.READ_HISTORY : Need.READ_RECORD;
             case WRITE -> Need.WRITE_RECORD;

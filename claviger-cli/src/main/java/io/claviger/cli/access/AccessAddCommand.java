@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** {@code claviger access add}: adds an identity, or adds to one. Only a new password goes to standard output. */
+/**
+ * {@code claviger access add}: adds an identity, or extends an existing one. Only a new password goes to standard
+ * output.
+ */
 @Command(
         name = "add",
         header = {
@@ -38,7 +41,7 @@ import java.util.stream.Stream;
             "Exit status: 0 added, 1 nothing added, 2 wrong option or file."
         })
 @CommandLineOnly
-final class AddCommand extends FileCommand {
+final class AccessAddCommand extends AccessFileCommand {
     private static final int PASSWORD_BYTES = 32;
 
     @Argument(label = "IDENTITY")
@@ -59,54 +62,54 @@ final class AddCommand extends FileCommand {
     @Option(name = "--new-password", description = "print one more password; the others stay valid")
     private boolean newPassword;
 
-    AddCommand(CliContext context) {
+    AccessAddCommand(CliContext context) {
         super(context);
     }
 
     @Override
     int run(Path file) throws IOException, BadSecurityFileException {
         // Checks the options before the file is created.
-        Identity asked = valid(() -> identity(List.of()));
+        Identity requested = valid(() -> identity(List.of()));
         PasswordOutput output = new PasswordOutput(context.out());
         if (output.is(file)) {
             throw new BadOptionException("standard output is the access file. Redirect it to " + name + ".password");
         }
-        try (LockedFile locked = LockedFile.open(file, true)) {
+        try (AtomicFileReplacer locked = AtomicFileReplacer.open(file, true)) {
             AccessEditor editor = new AccessEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
             boolean isNew = editor.identity(name).isEmpty();
             if (isNew && allow.isEmpty()) {
-                throw new BadOptionException(unknown(name, file, editor.identities())
+                throw new BadOptionException(unknownIdentityMessage(name, file, editor.identities())
                         + " A new identity needs a role, as in --allow '" + name + "/*=lock'");
             }
             requireUnused(editor.identities());
-            boolean hasOtherProof = name.equals(Identity.SHARED) || !certificates.isEmpty() || !users.isEmpty();
-            if (newPassword || (isNew && !hasOtherProof)) {
+            boolean hasOtherCredentials = name.equals(Identity.SHARED) || !certificates.isEmpty() || !users.isEmpty();
+            if (newPassword || (isNew && !hasOtherCredentials)) {
                 addWithPassword(locked, editor, output);
-                tell(report(file, isNew)
+                printNotice(report(file, isNew)
                         + (isNew
                                 ? ". The password is printed only this once"
                                 : ". When all clients have the new password: claviger access remove " + name
                                         + " --old-passwords"));
-                output.warning().ifPresent(this::tell);
-            } else if (editor.add(asked)) {
+                output.warning().ifPresent(this::printNotice);
+            } else if (editor.add(requested)) {
                 locked.prepare(editor.content());
                 locked.commit();
-                tell(report(file, isNew) + ", without a new password");
+                printNotice(report(file, isNew) + ", without a new password");
                 if (!isNew) {
-                    output.emptyFile().ifPresent(this::tellOfEmptied);
+                    output.emptyFile().ifPresent(this::warnOfTruncatedFile);
                 }
             } else {
-                tell(name + " exists already, and nothing was added. For another password, add --new-password");
-                output.emptyFile().ifPresent(this::tellOfEmptied);
+                printNotice(name + " exists already, and nothing was added. For another password, add --new-password");
+                output.emptyFile().ifPresent(this::warnOfTruncatedFile);
                 return NOTHING;
             }
         }
-        warnOfPatterns(asked);
+        warnOfPatterns(requested);
         return 0;
     }
 
     /** The file gets the password only if it is printed, and it is printed only if the file fits on the disk. */
-    private void addWithPassword(LockedFile locked, AccessEditor editor, PasswordOutput output)
+    private void addWithPassword(AtomicFileReplacer locked, AccessEditor editor, PasswordOutput output)
             throws IOException, BadSecurityFileException {
         String password = randomPassword();
         editor.add(identity(List.of(AccessRules.hash(password))));
@@ -115,7 +118,7 @@ final class AddCommand extends FileCommand {
         try {
             locked.commit();
         } catch (IOException failed) {
-            tell("the printed password is not valid");
+            printNotice("the printed password is not valid");
             throw failed;
         }
     }
@@ -139,8 +142,8 @@ final class AddCommand extends FileCommand {
     }
 
     /** The shell empties the file of a redirection before this command starts. */
-    private void tellOfEmptied(Path output) {
-        tell("WARNING: " + output + " is empty now. If it had the password, restore it from a copy, or repeat the"
+    private void warnOfTruncatedFile(Path output) {
+        printNotice("WARNING: " + output + " is empty now. If it had the password, restore it from a copy, or repeat the"
                 + " command with --new-password. The access file has only the hash");
     }
 
@@ -153,7 +156,7 @@ final class AddCommand extends FileCommand {
 
     private Identity identity(List<String> passwords) {
         Credentials credentials = new Credentials(
-                passwords, EntryWords.names("certificate", certificates), EntryWords.names("user", users));
-        return new Identity(name, credentials, EntryWords.permissions(allow), EntryWords.limits(limits));
+                passwords, IdentityOptionParser.names("certificate", certificates), IdentityOptionParser.names("user", users));
+        return new Identity(name, credentials, IdentityOptionParser.permissions(allow), IdentityOptionParser.limits(limits));
     }
 }

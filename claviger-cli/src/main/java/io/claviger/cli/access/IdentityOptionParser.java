@@ -16,8 +16,8 @@ import java.util.Set;
  * Translates the values of options into the parts of an identity. Each method throws {@link IllegalArgumentException} or
  * {@link BadOptionException} for an invalid value.
  */
-final class EntryWords {
-    private EntryWords() {}
+final class IdentityOptionParser {
+    private IdentityOptionParser() {}
 
     /** Reads values such as {@code billing/*=lock,write}. */
     static List<Permission> permissions(List<String> given) {

@@ -39,7 +39,7 @@ import java.util.Optional;
         usage = "claviger access remove [options] IDENTITY",
         footer = "Exit status: 0 removed, 1 nothing removed, 2 wrong option or file.")
 @CommandLineOnly
-final class RemoveCommand extends FileCommand {
+final class AccessRemoveCommand extends AccessFileCommand {
     @Argument(label = "IDENTITY")
     private String name = "";
 
@@ -67,7 +67,7 @@ final class RemoveCommand extends FileCommand {
     /** Describes each part that is named but not there. */
     private final List<String> missing = new ArrayList<>();
 
-    RemoveCommand(CliContext context) {
+    AccessRemoveCommand(CliContext context) {
         super(context);
     }
 
@@ -75,14 +75,14 @@ final class RemoveCommand extends FileCommand {
     int run(Path file) throws IOException, BadSecurityFileException {
         // Reports a missing or invalid file as the other commands do.
         AccessRules.read(file, true);
-        try (LockedFile locked = LockedFile.open(file, false)) {
+        try (AtomicFileReplacer locked = AtomicFileReplacer.open(file, false)) {
             AccessEditor editor = new AccessEditor(file, locked.read(AccessRules.MAX_BYTES + 1));
             Optional<Identity> identity = editor.identity(name);
             if (identity.isEmpty()) {
-                tell(unknown(name, file, editor.identities()) + " To list them: claviger access ls");
+                printNotice(unknownIdentityMessage(name, file, editor.identities()) + " To list them: claviger access ls");
                 return NOTHING;
             }
-            // Also with --old-passwords=false, a script means less than the whole identity.
+            // Also with --old-passwords=false, a script does not intend to remove the whole identity.
             boolean isWhole = spec.commandLine().getParseResult().matchedOptions().stream()
                     .allMatch(option -> option.longestName().equals("--access-file"));
             if (isWhole) {
@@ -92,15 +92,15 @@ final class RemoveCommand extends FileCommand {
             }
             locked.prepare(editor.content());
             locked.commit();
-            tell((isWhole ? "removed " + name + " from " : "changed " + name + " in ") + file);
+            printNotice((isWhole ? "removed " + name + " from " : "changed " + name + " in ") + file);
             if (isWhole && name.equals(Identity.SHARED)) {
-                tell("WARNING: without this entry, the password of --password-file has the role admin on *");
+                printNotice("WARNING: without this entry, the password of --password-file has the role admin on *");
             }
             return 0;
         }
     }
 
-    /** Returns false, and says why, if nothing can be removed. */
+    /** Returns false, and prints the reason, if nothing can be removed. */
     private boolean removeParts(AccessEditor editor, Identity identity) throws BadSecurityFileException {
         Identity parts =
                 valid(() -> new Identity(name, credentials(identity), permissions(identity), limits(identity)));
@@ -112,7 +112,7 @@ final class RemoveCommand extends FileCommand {
             }
             missing.add("the options name no part of " + name + ".");
         }
-        tell(missing.get(0) + " Nothing was removed. To see what it has: claviger access ls");
+        printNotice(missing.get(0) + " Nothing was removed. To see what it has: claviger access ls");
         return false;
     }
 
@@ -134,8 +134,8 @@ final class RemoveCommand extends FileCommand {
     private List<Permission> permissions(Identity identity) {
         Map<String, Permission> has = new LinkedHashMap<>();
         identity.permissions().forEach(permission -> has.put(permission.pattern(), permission));
-        Map<String, Permission> unwanted = new LinkedHashMap<>();
-        for (Permission named : EntryWords.permissions(allow)) {
+        Map<String, Permission> toRemove = new LinkedHashMap<>();
+        for (Permission named : IdentityOptionParser.permissions(allow)) {
             present("pattern", List.of(named.pattern()), has.keySet());
             Permission known = has.getOrDefault(named.pattern(), named);
             for (Role role : named.roles()) {
@@ -143,18 +143,18 @@ final class RemoveCommand extends FileCommand {
                     missing.add(name + " has no role " + role.word() + " for '" + named.pattern() + "'.");
                 }
             }
-            unwanted.put(named.pattern(), named);
+            toRemove.put(named.pattern(), named);
         }
-        present("pattern", patterns, has.keySet()).forEach(pattern -> unwanted.put(pattern, has.get(pattern)));
-        return List.copyOf(unwanted.values());
+        present("pattern", patterns, has.keySet()).forEach(pattern -> toRemove.put(pattern, has.get(pattern)));
+        return List.copyOf(toRemove.values());
     }
 
     private Limits limits(Identity identity) {
-        Limits unwanted = Limits.NONE;
+        Limits toRemove = Limits.NONE;
         for (String limit : present("limit", limits, identity.limits().byName().keySet())) {
-            unwanted = unwanted.with(limit, "1");
+            toRemove = toRemove.with(limit, "1");
         }
-        return unwanted;
+        return toRemove;
     }
 
     /** Returns the named parts that the identity has, and notes the others as missing. */

@@ -22,11 +22,11 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Base class of the commands for an access file. An invalid file ends them with status 2, as it ends a server. */
-abstract class FileCommand extends CliCommand {
+abstract class AccessFileCommand extends CliCommand {
     @Option(name = "--access-file", label = "FILE", description = "the file with the identities (required)")
     private Optional<Path> file = Optional.empty();
 
-    FileCommand(CliContext context) {
+    AccessFileCommand(CliContext context) {
         super(context);
     }
 
@@ -40,10 +40,10 @@ abstract class FileCommand extends CliCommand {
         try {
             return run(path);
         } catch (IOException failed) {
-            tell("cannot change " + path + ": " + reason(failed) + ". The file is as it was");
+            printNotice("cannot change " + path + ": " + reason(failed) + ". The file is as it was");
             return NOTHING;
         } catch (BadSecurityFileException bad) {
-            tell(String.valueOf(bad.getMessage()));
+            printNotice(String.valueOf(bad.getMessage()));
             return ExitCodes.USAGE;
         }
     }
@@ -60,7 +60,7 @@ abstract class FileCommand extends CliCommand {
     }
 
     /** Prints a line on standard error. */
-    final void tell(String line) {
+    final void printNotice(String line) {
         complain(TerminalText.of(line));
     }
 
@@ -68,12 +68,12 @@ abstract class FileCommand extends CliCommand {
     final void warnOfPatterns(Identity identity) {
         for (Permission permission : identity.permissions()) {
             String line = permission.line() == 0 ? "" : "line " + permission.line() + ": ";
-            PatternMistakes.of(permission.pattern()).ifPresent(mistake -> tell("WARNING: " + line + mistake));
+            PatternMistakes.of(permission.pattern()).ifPresent(mistake -> printNotice("WARNING: " + line + mistake));
         }
     }
 
-    /** Returns the sentences for an identity that does not exist. */
-    static String unknown(String name, Path path, List<Identity> known) {
+    /** Returns the message for an identity that does not exist. */
+    static String unknownIdentityMessage(String name, Path path, List<Identity> known) {
         return path + " has no identity " + StrayCharacters.quoted(name) + "."
                 + Typos.question(known.stream().map(Identity::name).toList(), name);
     }

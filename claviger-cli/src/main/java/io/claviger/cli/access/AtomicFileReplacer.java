@@ -19,20 +19,21 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A file that one process at a time replaces. Readers see the old content or the new one, also after a crash or with a
- * full disk. The new file has the owner, the mode and the extended attributes of the old one, and links to it stay.
+ * Replaces a file atomically, one process at a time. Readers see the old content or the new one, also after a crash or
+ * with a full disk. The new file has the owner, the mode and the extended attributes of the old one, and links to it
+ * stay.
  *
  * <p>The lock is the system's lock of the file itself, so none is left behind. A process loses such a lock when it
  * closes any descriptor of the file. So all stay open until the end, and a process can have only one such object.
  */
-final class LockedFile implements Closeable {
+final class AtomicFileReplacer implements Closeable {
     private final Path file;
     private final Path next;
     private final List<FileChannel> channels = new ArrayList<>();
     private boolean isNew;
     private boolean isLocked;
 
-    private LockedFile(Path file) {
+    private AtomicFileReplacer(Path file) {
         this.file = file;
         this.next = file.resolveSibling(".claviger-" + UUID.randomUUID() + ".tmp");
         // A user may press Ctrl-C while this process waits for another one.
@@ -44,12 +45,12 @@ final class LockedFile implements Closeable {
      *
      * @param create whether a missing file counts as empty
      */
-    static LockedFile open(Path path, boolean create) throws IOException {
+    static AtomicFileReplacer open(Path path, boolean create) throws IOException {
         while (true) {
             boolean isNew = create && createIfMissing(path);
-            LockedFile locked;
+            AtomicFileReplacer locked;
             try {
-                locked = new LockedFile(path.toRealPath());
+                locked = new AtomicFileReplacer(path.toRealPath());
             } catch (NoSuchFileException missing) {
                 if (!create || Files.isSymbolicLink(path)) {
                     throw missing;
@@ -104,8 +105,8 @@ final class LockedFile implements Closeable {
     }
 
     /** Returns the content, or its first bytes if it has more. */
-    byte[] read(int most) throws IOException {
-        return Channels.newInputStream(channels.get(0)).readNBytes(most);
+    byte[] read(int maxBytes) throws IOException {
+        return Channels.newInputStream(channels.get(0)).readNBytes(maxBytes);
     }
 
     /** Writes the new content to the disk. Readers do not see it until {@link #commit}. */

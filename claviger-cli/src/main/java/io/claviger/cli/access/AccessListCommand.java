@@ -28,7 +28,7 @@ import java.util.List;
         name = "ls",
         header = {"List the identities, with their patterns and roles.", ""},
         usage = "claviger access ls [options]")
-final class ListCommand extends FileCommand {
+final class AccessListCommand extends AccessFileCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("IDENTITY", Align.LEFT),
             new Column("PATTERN", Align.LEFT),
@@ -39,7 +39,7 @@ final class ListCommand extends FileCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    ListCommand(CliContext context) {
+    AccessListCommand(CliContext context) {
         super(context);
     }
 
@@ -68,7 +68,7 @@ final class ListCommand extends FileCommand {
             }
         }
         if (!table.finish(out())) {
-            tell(file + " has no identity");
+            printNotice(file + " has no identity");
         }
         return 0;
     }
