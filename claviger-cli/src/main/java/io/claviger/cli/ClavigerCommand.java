@@ -1,13 +1,13 @@
 package io.claviger.cli;
 
 import io.claviger.cli.access.AccessCommand;
-import io.claviger.cli.admin.HistoryCommand;
-import io.claviger.cli.admin.LsCommand;
-import io.claviger.cli.admin.SessionsCommand;
-import io.claviger.cli.admin.ShowCommand;
+import io.claviger.cli.admin.LockHistoryCommand;
+import io.claviger.cli.admin.ListLocksCommand;
+import io.claviger.cli.admin.ListSessionsCommand;
+import io.claviger.cli.admin.ShowLockCommand;
 import io.claviger.cli.admin.StatusCommand;
 import io.claviger.cli.admin.UnlockCommand;
-import io.claviger.cli.admin.WhyCommand;
+import io.claviger.cli.admin.WhyLockedCommand;
 import io.claviger.cli.bench.BenchCommand;
 import io.claviger.cli.certs.CertsCommand;
 import io.claviger.cli.cluster.ClusterCommand;
@@ -86,12 +86,12 @@ final class ClavigerCommand extends GroupCommand {
             new CommandCategory(
                     "Commands to inspect and revoke locks",
                     List.of(
-                            Map.entry("ls", LsCommand.class),
-                            Map.entry("why", WhyCommand.class),
-                            Map.entry("show", ShowCommand.class),
-                            Map.entry("history", HistoryCommand.class),
+                            Map.entry("ls", ListLocksCommand.class),
+                            Map.entry("why", WhyLockedCommand.class),
+                            Map.entry("show", ShowLockCommand.class),
+                            Map.entry("history", LockHistoryCommand.class),
                             Map.entry("watch", WatchCommand.class),
-                            Map.entry("sessions", SessionsCommand.class),
+                            Map.entry("sessions", ListSessionsCommand.class),
                             Map.entry("top", TopCommand.class),
                             Map.entry("unlock", UnlockCommand.class))),
             new CommandCategory(

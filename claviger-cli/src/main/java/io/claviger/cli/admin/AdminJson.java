@@ -75,7 +75,7 @@ final class AdminJson {
     }
 
     /** Adds the taken items to the description of a pool, each with the fields of its holder. */
-    static JsonObject withItems(JsonObject pool, List<PoolItems.Taken> items) {
+    static JsonObject withItems(JsonObject pool, List<PoolItemFinder.TakenItem> items) {
         if (!items.isEmpty()) {
             JsonArray list = new JsonArray();
             items.forEach(taken -> {

@@ -43,7 +43,7 @@ import java.util.Optional;
 public final class UnlockCommand extends AdminCommand {
     private static final String UUID = "[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{4}-[0-9a-fA-F]{12}";
 
-    private static final long LOOK_EVERY_MILLIS = 100;
+    private static final long POLL_INTERVAL_MILLIS = 100;
 
     @Option(name = "--all", description = "revoke it from all holders. The waiting clients stay")
     private boolean all;
@@ -70,22 +70,22 @@ public final class UnlockCommand extends AdminCommand {
         super(context);
     }
 
-    /** The grants to take back, and the part of a message that says that there are none. */
-    private record Choice(Grants grants, String absent) {}
+    /** The grants to revoke, and the part of the message that is printed if there are none. */
+    private record GrantSelection(Grants grants, String absent) {}
 
     @Override
     protected int run() throws InterruptedException {
         LockNames.check(List.of(lock));
-        Choice choice = choice();
+        GrantSelection selection = selection();
         try (RemoteAdmin admin = open()) {
-            int count = revoke(admin, choice.grants());
+            int count = revoke(admin, selection.grants());
             if (count == 0) {
                 boolean inUse = admin.lock(lock).isPresent()
-                        || !PoolItems.of(admin, lock).isEmpty();
+                        || !PoolItemFinder.of(admin, lock).isEmpty();
                 if (!inUse) {
                     literal.check(lock);
                 }
-                complain(TerminalText.of(lock) + (inUse ? " is in use, but " + choice.absent() : " is free already"));
+                complain(TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
                 return NOTHING;
             }
             String outcome = "revoked " + TerminalText.of(lock) + " from " + LockWords.counted(count, "holder")
@@ -105,14 +105,14 @@ public final class UnlockCommand extends AdminCommand {
     private int revoke(RemoteAdmin admin, Grants grants) {
         Urgency urgency = now ? Urgency.NOW : Urgency.WHEN_SAFE;
         // Listed first, so that no item is revoked from a caller that gets it through this command.
-        List<PoolItems.Taken> items = PoolItems.of(admin, lock);
-        int ofLock = admin.unlock(lock, grants, urgency);
-        int ofItems = 0;
-        for (PoolItems.Taken taken : items) {
-            Grants ofItem = all ? Grants.ofToken(taken.holder().token().orElse(0)) : grants;
-            ofItems += admin.unlock(taken.lock().name(), ofItem, urgency);
+        List<PoolItemFinder.TakenItem> items = PoolItemFinder.of(admin, lock);
+        int lockHolders = admin.unlock(lock, grants, urgency);
+        int itemHolders = 0;
+        for (PoolItemFinder.TakenItem taken : items) {
+            Grants itemGrants = all ? Grants.ofToken(taken.holder().token().orElse(0)) : grants;
+            itemHolders += admin.unlock(taken.lock().name(), itemGrants, urgency);
         }
-        return Math.max(ofLock, ofItems);
+        return Math.max(lockHolders, itemHolders);
     }
 
     /**
@@ -125,14 +125,14 @@ public final class UnlockCommand extends AdminCommand {
             Optional<Lock> held = admin.lock(lock)
                     .map(Report::lock)
                     .filter(found -> found.holders().stream().anyMatch(Claim::revoked) || mayBeUnlisted(found))
-                    .or(() -> PoolItems.of(admin, lock).stream()
+                    .or(() -> PoolItemFinder.of(admin, lock).stream()
                             .filter(taken -> taken.holder().revoked())
-                            .map(PoolItems.Taken::lock)
+                            .map(PoolItemFinder.TakenItem::lock)
                             .findFirst());
             if (held.isEmpty() || System.nanoTime() - start >= limit.toNanos()) {
                 return held;
             }
-            Thread.sleep(LOOK_EVERY_MILLIS);
+            Thread.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 
@@ -144,7 +144,7 @@ public final class UnlockCommand extends AdminCommand {
     }
 
     /**
-     * Warns of holders that are LDLM's clients without a lock timeout. The server cannot tell them about the loss, and
+     * Warns of holders that are LDLM's clients without a lock timeout. The server cannot notify them of the loss, and
      * their lease never ends.
      */
     private void warnOfSilentHolders(List<Claim> holders) {
@@ -157,7 +157,7 @@ public final class UnlockCommand extends AdminCommand {
         }
     }
 
-    private Choice choice() {
+    private GrantSelection selection() {
         if ((all ? 1 : 0) + (token.isPresent() ? 1 : 0) + (key.isPresent() ? 1 : 0) != 1) {
             throw new BadOptionException("choose one of --all, --token T and --key K");
         }
@@ -166,14 +166,14 @@ public final class UnlockCommand extends AdminCommand {
                 // The key is a secret, so the message does not repeat it.
                 throw new BadOptionException("--key", "is not a key such as 123e4567-e89b-42d3-a456-426614174000");
             }
-            return new Choice(Grants.ofKey(key.get()), "no holder has this key");
+            return new GrantSelection(Grants.ofKey(key.get()), "no holder has this key");
         }
         if (token.isPresent()) {
             if (token.get() <= 0) {
                 throw new BadOptionException("--token", "0 is not a token");
             }
-            return new Choice(Grants.ofToken(token.get()), "no holder has the token " + token.get());
+            return new GrantSelection(Grants.ofToken(token.get()), "no holder has the token " + token.get());
         }
-        return new Choice(Grants.all(), "no client holds it");
+        return new GrantSelection(Grants.all(), "no client holds it");
     }
 }

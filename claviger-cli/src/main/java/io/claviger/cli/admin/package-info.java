@@ -1,6 +1,6 @@
 /**
  * The commands that show the locks, sessions and state of a server, and {@code claviger unlock}. Start with
- * {@link io.claviger.cli.admin.LsCommand}.
+ * {@link io.claviger.cli.admin.ListLocksCommand}.
  *
  * <p>Internal; may change in any release.
  */

@@ -1,7 +1,7 @@
 package io.claviger.cli.top;
 
-import io.claviger.cli.admin.LsCommand;
-import io.claviger.cli.admin.WhyCommand;
+import io.claviger.cli.admin.ListLocksCommand;
+import io.claviger.cli.admin.WhyLockedCommand;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Terminal.Size;
@@ -97,7 +97,7 @@ final class TopView {
         partial = page.more();
         Optional<String> asked = question;
         List<String> reasons = asked.map(name -> admin.lock(name)
-                        .map(report -> WhyCommand.sentences(report, serverOption))
+                        .map(report -> WhyLockedCommand.sentences(report, serverOption))
                         .orElseGet(() -> List.of(TerminalText.of(name) + " is free")))
                 .orElse(List.of());
         synchronized (this) {
@@ -161,8 +161,8 @@ final class TopView {
     private void addTable(List<Line> lines, int columns, int rows, boolean keys) {
         int first = Math.max(0, list.selected() - rows + 1);
         List<Lock> visible = list.shown().stream().skip(first).limit(rows).toList();
-        Table table = LsCommand.table(columns);
-        visible.forEach(lock -> table.add(LsCommand.row(lock)));
+        Table table = ListLocksCommand.table(columns);
+        visible.forEach(lock -> table.add(ListLocksCommand.row(lock)));
         List<String> texts = table.lines();
         lines.add(new Line(Part.HEADER, texts.get(0)));
         for (int i = 0; i < visible.size(); i++) {

@@ -101,14 +101,14 @@ class ListingTest {
         Claim run = claim("batch-1 pid 77 claviger run export.py", false, false);
         Claim ended = claim("batch-1 pid 77 claviger run export.py", false, true);
         Claim revoked = claim("web1", true, false);
-        assertThat(LsCommand.row(lock(1, 0, 0, run))).containsExactly("n", "export.py on batch-1", "1m 10s", "");
-        assertThat(LsCommand.row(lock(1, 0, 0, ended)))
+        assertThat(ListLocksCommand.row(lock(1, 0, 0, run))).containsExactly("n", "export.py on batch-1", "1m 10s", "");
+        assertThat(ListLocksCommand.row(lock(1, 0, 0, ended)))
                 .containsExactly("n", "export.py on batch-1 (ended, --at-least)", "1m 10s", "");
-        assertThat(LsCommand.row(lock(5, 4, 2, run)))
+        assertThat(ListLocksCommand.row(lock(5, 4, 2, run)))
                 .containsExactly("n", "export.py on batch-1 (1 of 5)", "1m 10s", "2");
-        assertThat(LsCommand.row(lock(5, 1, 1_234, revoked, run)))
+        assertThat(ListLocksCommand.row(lock(5, 1, 1_234, revoked, run)))
                 .containsExactly("n", "4 of 5 permits (revoked)", "1m 10s", "1,234");
-        assertThat(LsCommand.row(lock(1, 1, 1))).containsExactly("n", "", "", "1");
+        assertThat(ListLocksCommand.row(lock(1, 1, 1))).containsExactly("n", "", "", "1");
     }
 
     @Test
@@ -116,8 +116,8 @@ class ListingTest {
         Claim reader = claim("web1", false, false);
         Lock cut = lock(Lock.READER_WRITER_CAPACITY, Lock.READER_WRITER_CAPACITY - 5_000, 0, reader, reader);
         String sentence = "The server lists only the oldest 2 holders of 'n'. Others hold 4,998 more permits.";
-        assertThat(LsCommand.row(cut)).contains("5,000 readers");
-        assertThat(WhyCommand.sentences(new Report(cut, List.of()), ""))
+        assertThat(ListLocksCommand.row(cut)).contains("5,000 readers");
+        assertThat(WhyLockedCommand.sentences(new Report(cut, List.of()), ""))
                 .contains("More than 2 clients hold n:", sentence);
         assertThat(AdminJson.lock(cut).get("unlisted_permits").getAsInt()).isEqualTo(4_998);
         assertThat(LockWords.unlisted(lock(5, 3, 0, reader, reader))).isEmpty();
@@ -126,8 +126,8 @@ class ListingTest {
     @Test
     void namesAndHoldersFitInto80Columns() {
         Claim run = claim("batch-1 pid 77 claviger run export.py", false, false);
-        Table table = LsCommand.table(80);
-        table.add(LsCommand.row(lock(1, 0, 7, run)));
+        Table table = ListLocksCommand.table(80);
+        table.add(ListLocksCommand.row(lock(1, 0, 7, run)));
         assertThat(table.lines())
                 .containsExactly(
                         "NAME  HOLDER                HELD FOR  WAITERS",
@@ -137,7 +137,7 @@ class ListingTest {
     @Test
     void namesOf40CharactersAndHostsStayWhole() {
         String name = "reports/2026/europe/monthly-export-full1";
-        Table table = LsCommand.table(80);
+        Table table = ListLocksCommand.table(80);
         table.add(List.of(name, "monthly-export.py on batch-1", "12m 16s", "1,234"));
         assertThat(table.lines())
                 .containsExactly(

@@ -17,10 +17,10 @@ import java.util.Optional;
         name = "why",
         header = {"Say who holds a lock, for how long, and who waits for it.", "", "  claviger why db/migrate", ""},
         usage = "claviger why [options] NAME")
-public final class WhyCommand extends OneLockCommand {
-    private static final int MAX_TOLD = 10;
+public final class WhyLockedCommand extends InspectLockCommand {
+    private static final int MAX_LISTED = 10;
 
-    WhyCommand(CliContext context) {
+    WhyLockedCommand(CliContext context) {
         super(context);
     }
 
@@ -30,9 +30,9 @@ public final class WhyCommand extends OneLockCommand {
     }
 
     @Override
-    void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue) {
+    void printPool(String name, List<PoolItemFinder.TakenItem> items, Optional<Report> queue) {
         out().println(LockWords.pool(name, items.size(), queue) + ".");
-        for (PoolItems.Taken taken : items) {
+        for (PoolItemFinder.TakenItem taken : items) {
             Claim holder = taken.holder();
             out().println("  " + TerminalText.of(taken.item()) + ": " + LockWords.process(holder) + ", for "
                     + LockWords.age(holder.age()) + LockWords.mark(holder));
@@ -57,7 +57,7 @@ public final class WhyCommand extends OneLockCommand {
     /**
      * Explains the state of a lock.
      *
-     * @param server the option {@code --url} for the command that takes the lock back, or nothing
+     * @param server the option {@code --url} for the command that revokes the lock, or nothing
      */
     public static List<String> sentences(Report report, String server) {
         Lock lock = report.lock();
@@ -69,11 +69,11 @@ public final class WhyCommand extends OneLockCommand {
             lines.add((lock.unlistedPermits() > 0 ? "More than " : "") + holders.size() + " clients hold "
                     + TerminalText.of(lock.name()) + (holders.isEmpty() ? ". " + waiters(lock) : ":"));
             holders.stream()
-                    .limit(MAX_TOLD)
+                    .limit(MAX_LISTED)
                     .forEach(holder ->
                             lines.add("  " + LockWords.who(lock, holder) + ", for " + LockWords.age(holder.age())));
-            if (holders.size() > MAX_TOLD) {
-                lines.add("  … and " + LockWords.number(holders.size() - MAX_TOLD) + " more");
+            if (holders.size() > MAX_LISTED) {
+                lines.add("  … and " + LockWords.number(holders.size() - MAX_LISTED) + " more");
             }
             LockWords.unlisted(lock).ifPresent(lines::add);
             lines.add(waiters(lock));

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
         header = {"Show all holders of a lock with their tokens, and all waiters.", "", "  claviger show db/migrate", ""
         },
         usage = "claviger show [options] NAME")
-public final class ShowCommand extends OneLockCommand {
+public final class ShowLockCommand extends InspectLockCommand {
     private static final List<Column> HOLDERS = List.of(
             new Column("HOLDER", Align.CUT),
             new Column("HELD FOR", Align.RIGHT),
@@ -29,7 +29,7 @@ public final class ShowCommand extends OneLockCommand {
     private static final List<Column> WAITERS =
             List.of(new Column("WAITER", Align.CUT), new Column("WAITING", Align.RIGHT));
 
-    ShowCommand(CliContext context) {
+    ShowLockCommand(CliContext context) {
         super(context);
     }
 
@@ -45,7 +45,7 @@ public final class ShowCommand extends OneLockCommand {
     }
 
     @Override
-    void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue) {
+    void printPool(String name, List<PoolItemFinder.TakenItem> items, Optional<Report> queue) {
         out().println(LockWords.pool(name, items.size(), queue));
         Table holders = new Table(after(new Column("ITEM", Align.CUT), HOLDERS), columns());
         items.forEach(taken -> holders.add(after(taken.item(), holderRow(taken.lock(), taken.holder()))));

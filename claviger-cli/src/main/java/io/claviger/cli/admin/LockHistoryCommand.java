@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
         },
         usage = "claviger history [options] [NAME]",
         description = "Shows losses, commands of claviger run, and other grants of a second or more.")
-public final class HistoryCommand extends AdminCommand {
+public final class LockHistoryCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("TIME", Align.LEFT),
             new Column("EVENT", Align.LEFT),
@@ -57,7 +57,7 @@ public final class HistoryCommand extends AdminCommand {
     @Argument(label = "NAME", optional = true)
     private String name = "";
 
-    HistoryCommand(CliContext context) {
+    LockHistoryCommand(CliContext context) {
         super(context);
     }
 
@@ -78,7 +78,7 @@ public final class HistoryCommand extends AdminCommand {
             Table table = new Table(COLUMNS, columns());
             events.forEach(event -> table.add(out(), row(event)));
             if (!table.finish(out())) {
-                // The server leaves out the events of all names without the role read.
+                // The server leaves out the events of all names for which the caller lacks the role read.
                 complain(
                         name.isEmpty()
                                 ? "there is no event that this client may read"
@@ -115,18 +115,18 @@ public final class HistoryCommand extends AdminCommand {
         JsonObject json = new JsonObject();
         json.addProperty("time", Instant.ofEpochMilli(event.timeMillis()).toString());
         json.addProperty("event", event.kind().name().toLowerCase(Locale.ROOT));
-        json.addProperty("lock", given(event.lock()));
-        json.addProperty("client", given(event.client()));
+        json.addProperty("lock", emptyToNull(event.lock()));
+        json.addProperty("client", emptyToNull(event.client()));
         json.addProperty("token", event.token());
         json.addProperty(
                 "held_seconds",
                 event.heldMillis() == HistoryEvent.NONE ? null : Json.seconds(Duration.ofMillis(event.heldMillis())));
         json.addProperty("exit_status", event.exitStatus() == HistoryEvent.NONE ? null : event.exitStatus());
-        json.addProperty("detail", given(event.detail()));
+        json.addProperty("detail", emptyToNull(event.detail()));
         return json;
     }
 
-    private static @Nullable String given(String text) {
+    private static @Nullable String emptyToNull(String text) {
         return text.isEmpty() ? null : text;
     }
 }

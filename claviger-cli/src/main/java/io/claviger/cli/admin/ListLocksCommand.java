@@ -32,7 +32,7 @@ import java.util.function.Consumer;
             ""
         },
         usage = "claviger ls [options] [PREFIX]")
-public final class LsCommand extends AdminCommand {
+public final class ListLocksCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("NAME", Align.CUT),
             new Column("HOLDER", Align.CUT_START),
@@ -48,7 +48,7 @@ public final class LsCommand extends AdminCommand {
     @Argument(label = "PREFIX", optional = true)
     private String prefix = "";
 
-    LsCommand(CliContext context) {
+    ListLocksCommand(CliContext context) {
         super(context);
     }
 

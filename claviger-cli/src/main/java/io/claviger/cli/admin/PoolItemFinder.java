@@ -9,22 +9,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Finds the taken items of a pool. Each item is a lock of its own, beside the semaphore with the pool's name. */
-final class PoolItems {
-    private PoolItems() {}
+final class PoolItemFinder {
+    private PoolItemFinder() {}
 
     /** An item with its lock and its holder. */
-    record Taken(String item, Lock lock, Claim holder) {}
+    record TakenItem(String item, Lock lock, Claim holder) {}
 
     /** Returns the taken items, in the order of their names; empty if the name is not that of a pool in use. */
-    static List<Taken> of(RemoteAdmin admin, String name) {
-        List<Taken> taken = new ArrayList<>();
+    static List<TakenItem> of(RemoteAdmin admin, String name) {
+        List<TakenItem> taken = new ArrayList<>();
         if (name.length() <= Pool.MAX_NAME_LENGTH) {
             admin.forEachLock(
                     DerivedNames.itemLock(name, ""),
                     lock -> DerivedNames.ofItemLock(lock.name())
                             .filter(parts -> parts.name().equals(name))
                             .ifPresent(parts -> lock.holders()
-                                    .forEach(holder -> taken.add(new Taken(parts.part(), lock, holder)))));
+                                    .forEach(holder -> taken.add(new TakenItem(parts.part(), lock, holder)))));
         }
         return taken;
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Base class of the commands that show one lock. Their JSON output is the same. */
-abstract class OneLockCommand extends AdminCommand {
+abstract class InspectLockCommand extends AdminCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
@@ -25,7 +25,7 @@ abstract class OneLockCommand extends AdminCommand {
     @Argument(label = "NAME")
     private String lock = "";
 
-    OneLockCommand(CliContext context) {
+    InspectLockCommand(CliContext context) {
         super(context);
     }
 
@@ -37,7 +37,7 @@ abstract class OneLockCommand extends AdminCommand {
      *
      * @param queue the semaphore that keeps the callers in order; empty if the items have outlasted their callers
      */
-    abstract void printPool(String name, List<PoolItems.Taken> items, Optional<Report> queue);
+    abstract void printPool(String name, List<PoolItemFinder.TakenItem> items, Optional<Report> queue);
 
     private void printFree() {
         Optional<String> pause = backend().pause(place());
@@ -51,7 +51,7 @@ abstract class OneLockCommand extends AdminCommand {
         LockNames.check(List.of(lock));
         try (RemoteAdmin admin = open()) {
             Optional<Report> report = admin.lock(lock);
-            List<PoolItems.Taken> items = PoolItems.of(admin, lock);
+            List<PoolItemFinder.TakenItem> items = PoolItemFinder.of(admin, lock);
             if (report.isEmpty() && items.isEmpty()) {
                 literal.check(lock);
             }

@@ -21,7 +21,7 @@ import java.util.List;
         header = {"List the clients that are connected or may still reconnect.", ""},
         usage = "claviger sessions [options]",
         description = "The locks of a session end with it. CLAIMS counts its locks and waiting requests.")
-public final class SessionsCommand extends AdminCommand {
+public final class ListSessionsCommand extends AdminCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("ID", Align.LEFT),
             new Column("LABEL", Align.CUT),
@@ -33,7 +33,7 @@ public final class SessionsCommand extends AdminCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    SessionsCommand(CliContext context) {
+    ListSessionsCommand(CliContext context) {
         super(context);
     }
 
