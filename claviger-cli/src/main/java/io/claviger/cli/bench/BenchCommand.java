@@ -3,8 +3,8 @@ package io.claviger.cli.bench;
 import com.google.gson.JsonObject;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.cli.bench.BenchLoad.Result;
-import io.claviger.cli.bench.BenchLoad.Times;
+import io.claviger.cli.bench.BenchLoadGenerator.LoadResult;
+import io.claviger.cli.bench.BenchLoadGenerator.LatencyPercentiles;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.Connection;
@@ -59,7 +59,7 @@ public final class BenchCommand extends AdminCommand {
     private final JsonOption format = new JsonOption();
 
     /** The load that runs now. The next field is the signal that stopped it. */
-    private @Nullable BenchLoad running;
+    private @Nullable BenchLoadGenerator running;
 
     private Signals.@Nullable Kind ended;
 
@@ -68,37 +68,37 @@ public final class BenchCommand extends AdminCommand {
     }
 
     /** The measured server and the parameters of the measurement. */
-    private record Setting(
+    private record BenchSetup(
             Optional<ServerStatus> status, String server, boolean sameMachine, Duration duration, int threads) {}
 
     /** The results of the three measurements. */
-    private record Results(Result ownNames, Result oneThread, Result oneName) {}
+    private record BenchResults(LoadResult ownNames, LoadResult oneThread, LoadResult oneName) {}
 
     @Override
     protected int run() throws InterruptedException {
-        Setting setting = setting();
+        BenchSetup setup = setup();
         context.signals().accept(this::end);
         if (!format.json) {
-            head(setting);
+            printHeader(setup);
         }
         // The session is bound to the connection, so the server frees the locks even if this process is killed.
         // A database has no such sessions.
         Optional<Duration> ttl = usesDatabase() ? Optional.empty() : Optional.of(Duration.ZERO);
         Connection bound = new Connection(connection, name(), ttl, Optional.empty(), Optional.empty());
         try (LockClient client = context.opener().open(bound)) {
-            Results results = measure(client, setting, format.json);
+            BenchResults results = measure(client, setup, format.json);
             Signals.Kind signal = signal();
             if (signal != null) {
                 return signal.status();
             }
             if (format.json) {
-                Json.print(out(), json(setting, results));
+                Json.print(out(), json(setup, results));
             }
             return 0;
         }
     }
 
-    private Setting setting() {
+    private BenchSetup setup() {
         if (duration.isZero()) {
             throw new BadOptionException("--duration", "0 is too short");
         }
@@ -106,7 +106,7 @@ public final class BenchCommand extends AdminCommand {
             throw new BadOptionException("--threads", threads + " is too many. The limit is " + MAX_THREADS);
         }
         try (RemoteAdmin admin = open()) {
-            return new Setting(
+            return new BenchSetup(
                     status(admin),
                     usesDatabase() ? backend().describe() : admin.server().toString(),
                     Connection.isThisHost(admin.server().host()),
@@ -127,20 +127,20 @@ public final class BenchCommand extends AdminCommand {
         }
     }
 
-    private Results measure(LockClient client, Setting setting, boolean silent) throws InterruptedException {
+    private BenchResults measure(LockClient client, BenchSetup setup, boolean silent) throws InterruptedException {
         String prefix =
                 PREFIX + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong()) + "/";
-        int threads = setting.threads();
+        int threads = setup.threads();
         List<String> own = IntStream.range(0, threads).mapToObj(i -> prefix + i).toList();
-        Result ownNames = run(client, own, setting);
+        LoadResult ownNames = run(client, own, setup);
         if (!silent) {
             line(threads, "a lock each", ownNames.cyclesPerSecond(), "cycles/s", "acquire", ownNames.acquire(), "");
         }
-        Result oneThread = run(client, List.of(prefix + "one"), setting);
+        LoadResult oneThread = run(client, List.of(prefix + "one"), setup);
         if (!silent) {
             line(1, "", oneThread.cyclesPerSecond(), "cycles/s", "acquire", oneThread.acquire(), "");
         }
-        Result oneName = run(client, Collections.nCopies(threads, prefix + "all"), setting);
+        LoadResult oneName = run(client, Collections.nCopies(threads, prefix + "all"), setup);
         if (!silent) {
             String fairness = String.format(Locale.ROOT, "   fairness max/min %.2f", oneName.fairness());
             line(
@@ -152,11 +152,11 @@ public final class BenchCommand extends AdminCommand {
                     oneName.handOff(),
                     fairness);
         }
-        return new Results(ownNames, oneThread, oneName);
+        return new BenchResults(ownNames, oneThread, oneName);
     }
 
-    private Result run(LockClient client, List<String> names, Setting setting) throws InterruptedException {
-        BenchLoad load = new BenchLoad(client, names, WARM_UP, setting.duration());
+    private LoadResult run(LockClient client, List<String> names, BenchSetup setup) throws InterruptedException {
+        BenchLoadGenerator load = new BenchLoadGenerator(client, names, WARM_UP, setup.duration());
         synchronized (this) {
             running = load;
             if (ended != null) {
@@ -181,20 +181,20 @@ public final class BenchCommand extends AdminCommand {
         return backend() instanceof DatabaseBackend;
     }
 
-    private void head(Setting setting) {
-        out().println((usesDatabase() ? "database " : "server ") + TerminalText.of(setting.server())
-                + setting.status()
+    private void printHeader(BenchSetup setup) {
+        out().println((usesDatabase() ? "database " : "server ") + TerminalText.of(setup.server())
+                + setup.status()
                         .map(status -> TerminalText.of(", version " + status.version() + ", " + status.durability()))
                         .orElse("")
                 + ", on "
-                + (setting.sameMachine() ? "this machine" : "another machine"));
-        out().println("each line measures " + Durations.format(setting.duration()) + ", after a warm-up of "
+                + (setup.sameMachine() ? "this machine" : "another machine"));
+        out().println("each line measures " + Durations.format(setup.duration()) + ", after a warm-up of "
                 + Durations.format(WARM_UP));
         out().println();
         out().flush();
     }
 
-    private void line(int threads, String names, double rate, String unit, String what, Times times, String more) {
+    private void line(int threads, String names, double rate, String unit, String what, LatencyPercentiles times, String more) {
         if (signal() == null) {
             out().println(TerminalText.padRight(
                             LockWords.counted(threads, "thread") + (names.isEmpty() ? "" : ", " + names), 26)
@@ -205,18 +205,18 @@ public final class BenchCommand extends AdminCommand {
         }
     }
 
-    private static JsonObject json(Setting setting, Results results) {
+    private static JsonObject json(BenchSetup setup, BenchResults results) {
         JsonObject json = new JsonObject();
-        json.addProperty("server", setting.server());
-        json.addProperty("version", setting.status().map(ServerStatus::version).orElse(null));
+        json.addProperty("server", setup.server());
+        json.addProperty("version", setup.status().map(ServerStatus::version).orElse(null));
         json.addProperty(
-                "durability", setting.status().map(ServerStatus::durability).orElse(null));
-        json.addProperty("same_machine", setting.sameMachine());
+                "durability", setup.status().map(ServerStatus::durability).orElse(null));
+        json.addProperty("same_machine", setup.sameMachine());
         json.addProperty("warm_up_seconds", Json.seconds(WARM_UP));
-        json.addProperty("counted_seconds", Json.seconds(setting.duration()));
+        json.addProperty("counted_seconds", Json.seconds(setup.duration()));
         json.add("own_names", cycles(results.ownNames()));
         json.add("one_thread", cycles(results.oneThread()));
-        Result one = results.oneName();
+        LoadResult one = results.oneName();
         JsonObject handOffs = new JsonObject();
         handOffs.addProperty("threads", one.threads());
         handOffs.addProperty("hand_offs_per_second", Json.decimal(one.handOffsPerSecond()));
@@ -227,7 +227,7 @@ public final class BenchCommand extends AdminCommand {
         return json;
     }
 
-    private static JsonObject cycles(Result result) {
+    private static JsonObject cycles(LoadResult result) {
         JsonObject json = new JsonObject();
         json.addProperty("threads", result.threads());
         json.addProperty("cycles_per_second", Json.decimal(result.cyclesPerSecond()));

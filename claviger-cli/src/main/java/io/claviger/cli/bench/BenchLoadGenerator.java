@@ -10,17 +10,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that each take a lock and release it in a loop. The load counts the cycles after a warm-up, and measures the
- * duration of each acquire.
+ * Runs threads that each take a lock and release it in a loop. The load counts the cycles after a warm-up, and measures
+ * the duration of each acquire.
  *
  * <p>If all threads use the same name, it also measures hand-offs between them. A hand-off lasts from the call of
  * release to the return of acquire in another thread that was already waiting.
  */
-final class BenchLoad {
+final class BenchLoadGenerator {
     private static final long STOP_LIMIT_NANOS = 2_000_000_000L;
-    private static final long LOOK_EVERY_MILLIS = 100;
+    private static final long POLL_INTERVAL_MILLIS = 100;
 
-    private final List<Worker> workers = new ArrayList<>();
+    private final List<LockCycleWorker> workers = new ArrayList<>();
     private final long beginNanos;
     private final long endNanos;
     private final long countedNanos;
@@ -29,7 +29,7 @@ final class BenchLoad {
      * The previous holder of the lock. The lock guards this field and the next one. They are volatile in case the lock
      * does not work.
      */
-    private volatile @Nullable Worker lastHolder;
+    private volatile @Nullable LockCycleWorker lastHolder;
 
     private volatile long lastReleaseNanos;
     private volatile long stoppedNanos;
@@ -41,19 +41,19 @@ final class BenchLoad {
      *
      * @param fairness the most cycles of any thread, divided by the fewest of any thread; infinite if a thread had none
      */
-    record Result(
+    record LoadResult(
             int threads,
             double cyclesPerSecond,
-            Times acquire,
+            LatencyPercentiles acquire,
             double handOffsPerSecond,
-            Times handOff,
+            LatencyPercentiles handOff,
             double fairness) {}
 
     /** Percentiles in microseconds; NaN if nothing was measured. */
-    record Times(double p50Micros, double p99Micros) {
-        static Times of(List<BenchTimes> parts) {
-            long[] sorted = BenchTimes.sorted(parts);
-            return new Times(percentile(sorted, 50), percentile(sorted, 99));
+    record LatencyPercentiles(double p50Micros, double p99Micros) {
+        static LatencyPercentiles of(List<LatencyReservoir> parts) {
+            long[] sorted = LatencyReservoir.sorted(parts);
+            return new LatencyPercentiles(percentile(sorted, 50), percentile(sorted, 99));
         }
 
         private static double percentile(long[] sorted, int percent) {
@@ -62,11 +62,11 @@ final class BenchLoad {
     }
 
     /** @param names one lock name for each thread */
-    BenchLoad(LockClient client, List<String> names, Duration warmUp, Duration counted) {
+    BenchLoadGenerator(LockClient client, List<String> names, Duration warmUp, Duration counted) {
         this.beginNanos = System.nanoTime() + warmUp.toNanos();
         this.countedNanos = counted.toNanos();
         this.endNanos = beginNanos + countedNanos;
-        names.forEach(name -> workers.add(new Worker(client.lock(name))));
+        names.forEach(name -> workers.add(new LockCycleWorker(client.lock(name))));
     }
 
     /**
@@ -74,11 +74,11 @@ final class BenchLoad {
      *
      * @throws ClavigerException if a lock could not be taken
      */
-    Result run() throws InterruptedException {
+    LoadResult run() throws InterruptedException {
         workers.forEach(Thread::start);
-        for (Worker worker : workers) {
+        for (LockCycleWorker worker : workers) {
             while (worker.isAlive() && !isGivenUp()) {
-                worker.join(LOOK_EVERY_MILLIS);
+                worker.join(POLL_INTERVAL_MILLIS);
             }
         }
         ClavigerException failed = failure;
@@ -88,7 +88,7 @@ final class BenchLoad {
         return result();
     }
 
-    /** Tells all threads to end. */
+    /** Signals all threads to end. */
     void stop() {
         stoppedNanos = System.nanoTime();
         stopped = true;
@@ -96,38 +96,38 @@ final class BenchLoad {
     }
 
     /**
-     * Returns whether to stop waiting for the threads, 2 s after {@link #stop}. A server that no longer answers can
+     * Returns whether to stop waiting for the threads, 2 s after {@link #stop}. A server that no longer responds can
      * block them. As daemon threads they do not keep the JVM alive.
      */
     private boolean isGivenUp() {
         return stopped && System.nanoTime() - stoppedNanos > STOP_LIMIT_NANOS;
     }
 
-    private Result result() {
+    private LoadResult result() {
         double seconds = countedNanos / 1e9;
-        List<BenchTimes> acquires =
+        List<LatencyReservoir> acquires =
                 workers.stream().map(worker -> worker.acquires).toList();
-        List<BenchTimes> handOffs =
+        List<LatencyReservoir> handOffs =
                 workers.stream().map(worker -> worker.handOffs).toList();
-        long cycles = acquires.stream().mapToLong(BenchTimes::count).sum();
-        long most = acquires.stream().mapToLong(BenchTimes::count).max().orElse(0);
-        long least = acquires.stream().mapToLong(BenchTimes::count).min().orElse(0);
-        return new Result(
+        long cycles = acquires.stream().mapToLong(LatencyReservoir::count).sum();
+        long maxCycles = acquires.stream().mapToLong(LatencyReservoir::count).max().orElse(0);
+        long minCycles = acquires.stream().mapToLong(LatencyReservoir::count).min().orElse(0);
+        return new LoadResult(
                 workers.size(),
                 cycles / seconds,
-                Times.of(acquires),
-                handOffs.stream().mapToLong(BenchTimes::count).sum() / seconds,
-                Times.of(handOffs),
-                (double) most / least);
+                LatencyPercentiles.of(acquires),
+                handOffs.stream().mapToLong(LatencyReservoir::count).sum() / seconds,
+                LatencyPercentiles.of(handOffs),
+                (double) maxCycles / minCycles);
     }
 
     /** Takes and releases one lock in a loop. */
-    private final class Worker extends Thread {
+    private final class LockCycleWorker extends Thread {
         private final DistributedLock lock;
-        private final BenchTimes acquires = new BenchTimes();
-        private final BenchTimes handOffs = new BenchTimes();
+        private final LatencyReservoir acquires = new LatencyReservoir();
+        private final LatencyReservoir handOffs = new LatencyReservoir();
 
-        Worker(DistributedLock lock) {
+        LockCycleWorker(DistributedLock lock) {
             super("bench");
             setDaemon(true);
             this.lock = lock;
@@ -148,19 +148,19 @@ final class BenchLoad {
         }
 
         private long cycle() throws InterruptedException {
-            long asked = System.nanoTime();
+            long requestedNanos = System.nanoTime();
             Lease lease = lock.acquire();
-            long got = System.nanoTime();
-            boolean handedOn = lastHolder != null && lastHolder != this && asked - lastReleaseNanos <= 0;
-            long handOff = got - lastReleaseNanos;
+            long grantedNanos = System.nanoTime();
+            boolean isHandOff = lastHolder != null && lastHolder != this && requestedNanos - lastReleaseNanos <= 0;
+            long handOff = grantedNanos - lastReleaseNanos;
             lastHolder = this;
-            long given = System.nanoTime();
-            lastReleaseNanos = given;
+            long releasedNanos = System.nanoTime();
+            lastReleaseNanos = releasedNanos;
             lease.close();
             long end = System.nanoTime();
             if (end - beginNanos >= 0 && end - endNanos < 0) {
-                acquires.add(got - asked);
-                if (handedOn) {
+                acquires.add(grantedNanos - requestedNanos);
+                if (isHandOff) {
                     handOffs.add(handOff);
                 }
             }

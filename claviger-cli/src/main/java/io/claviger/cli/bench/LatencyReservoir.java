@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
  * A random sample of durations. Each duration is kept with the same probability (algorithm R of Vitter, 1985). Not
  * thread-safe.
  */
-final class BenchTimes {
+final class LatencyReservoir {
     private static final int MAX_KEPT = 50_000;
 
     private final SplittableRandom random = new SplittableRandom();
@@ -22,9 +22,9 @@ final class BenchTimes {
             }
             kept[(int) count] = nanos;
         } else {
-            long place = random.nextLong(count + 1);
-            if (place < MAX_KEPT) {
-                kept[(int) place] = nanos;
+            long position = random.nextLong(count + 1);
+            if (position < MAX_KEPT) {
+                kept[(int) position] = nanos;
             }
         }
         count++;
@@ -35,7 +35,7 @@ final class BenchTimes {
     }
 
     /** Returns all durations that several samples have kept, in ascending order. */
-    static long[] sorted(Collection<BenchTimes> parts) {
+    static long[] sorted(Collection<LatencyReservoir> parts) {
         return parts.stream()
                 .flatMapToLong(part -> Arrays.stream(part.kept, 0, (int) Math.min(part.count, MAX_KEPT)))
                 .sorted()
