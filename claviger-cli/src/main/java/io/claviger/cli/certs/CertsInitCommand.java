@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
         },
         usage = "claviger certs init [options] HOST...",
         footer = "HOST is a name or an address by which clients reach a server.")
-final class CertsInitCommand extends FilesCommand {
+final class CertsInitCommand extends CertFilesCommand {
     private static final String PASSWORD = "password";
     private static final int PASSWORD_BYTES = 16;
 
@@ -68,7 +68,7 @@ final class CertsInitCommand extends FilesCommand {
 
     @Override
     int write(Path folder) throws IOException, GeneralSecurityException {
-        Map<String, String> files = files(HostNames.ofServers(hosts), validity().orElse(Identity.VALIDITY));
+        Map<String, String> files = files(SubjectAltNames.ofServers(hosts), validity().orElse(CertificateKeyPair.VALIDITY));
         Optional<Path> first = files.keySet().stream()
                 .map(folder::resolve)
                 .filter(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS))
@@ -95,15 +95,15 @@ final class CertsInitCommand extends FilesCommand {
     }
 
     /** Returns the content of the certificates, keys and the password, by the names of their files. */
-    private static Map<String, String> files(HostNames names, Duration validity) throws GeneralSecurityException {
-        Identity authority = Identity.authority();
-        Identity server = authority.server(names, validity);
-        Identity client = Identity.client();
+    private static Map<String, String> files(SubjectAltNames names, Duration validity) throws GeneralSecurityException {
+        CertificateKeyPair ca = CertificateKeyPair.newCa();
+        CertificateKeyPair server = ca.server(names, validity);
+        CertificateKeyPair client = CertificateKeyPair.client();
         byte[] password = new byte[PASSWORD_BYTES];
         new SecureRandom().nextBytes(password);
         Map<String, String> files = new LinkedHashMap<>();
-        files.put(AUTHORITY_KEY, authority.keyPem());
-        files.put(AUTHORITY, authority.certificatePem());
+        files.put(CA_KEY, ca.keyPem());
+        files.put(CA_CERTIFICATE, ca.certificatePem());
         files.put("server-key.pem", server.keyPem());
         files.put(SERVER, server.certificatePem());
         files.put("client-key.pem", client.keyPem());

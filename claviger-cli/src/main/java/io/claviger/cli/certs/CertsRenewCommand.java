@@ -27,7 +27,7 @@ import java.util.List;
         },
         usage = "claviger certs renew [options] [HOST...]",
         footer = "Copy server.pem to all servers. They use it without a restart.")
-final class CertsRenewCommand extends FilesCommand {
+final class CertsRenewCommand extends CertFilesCommand {
     @Argument(label = "HOST", optional = true)
     private List<String> hosts = List.of();
 
@@ -38,16 +38,16 @@ final class CertsRenewCommand extends FilesCommand {
     @Override
     int write(Path folder) throws IOException, GeneralSecurityException, BadSecurityFileException {
         X509Certificate issuer =
-                Pem.read("CA certificate", folder.resolve(AUTHORITY)).certificates()[0];
-        Identity authority = new Identity(
-                issuer, Pem.read("CA key", folder.resolve(AUTHORITY_KEY)).privateKey(issuer));
+                Pem.read("CA certificate", folder.resolve(CA_CERTIFICATE)).certificates()[0];
+        CertificateKeyPair ca = new CertificateKeyPair(
+                issuer, Pem.read("CA key", folder.resolve(CA_KEY)).privateKey(issuer));
         Path file = folder.resolve(SERVER);
         X509Certificate old = Pem.read("server certificate", file).certificates()[0];
-        HostNames names = hosts.isEmpty() ? HostNames.of(old) : HostNames.ofServers(hosts);
-        Duration validity = validity().orElseGet(() -> Identity.validity(old));
+        SubjectAltNames names = hosts.isEmpty() ? SubjectAltNames.of(old) : SubjectAltNames.ofServers(hosts);
+        Duration validity = validity().orElseGet(() -> CertificateKeyPair.validity(old));
         // The key stays, so one step replaces everything.
         Path next = folder.resolve(SERVER + ".new");
-        Files.writeString(next, Identity.pem(authority.certify(old.getPublicKey(), names, validity)));
+        Files.writeString(next, CertificateKeyPair.pem(ca.certify(old.getPublicKey(), names, validity)));
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         out().println("renewed " + TerminalText.of(file.toString()) + " for " + String.join(", ", names.given()));
         return 0;

@@ -1,6 +1,6 @@
 package io.claviger.cli.doctor;
 
-import io.claviger.cli.certs.HostNames;
+import io.claviger.cli.certs.SubjectAltNames;
 import io.claviger.cli.output.LockWords;
 import io.claviger.internal.ShellWords;
 import java.security.cert.X509Certificate;
@@ -47,8 +47,8 @@ final class CertificateCheck {
             findings.fault("The certificate of " + whose + " is not valid before " + day(start)
                     + ". Check the clock of this host.");
         }
-        HostNames names = HostNames.of(certificate);
-        List<String> missing = hosts.stream().filter(host -> !names.cover(host)).toList();
+        SubjectAltNames names = SubjectAltNames.of(certificate);
+        List<String> missing = hosts.stream().filter(host -> !names.covers(host)).toList();
         if (!missing.isEmpty()) {
             String known = String.join(", ", names.given());
             findings.fault("The certificate of " + whose + " is for " + (known.isEmpty() ? "no host" : known)

@@ -30,7 +30,7 @@ import javax.security.auth.x500.X500Principal;
  * A certificate with its private key. The JDK reads certificates, but has no public API to make them. So this class
  * writes them in the form of RFC 5280, with keys on the curve P-256.
  */
-record Identity(X509Certificate certificate, PrivateKey key) {
+record CertificateKeyPair(X509Certificate certificate, PrivateKey key) {
     /**
      * How long a certificate is valid by default. An expired certificate stops all jobs. A shorter time would protect little: the
      * key of the CA, which could renew a certificate, is usually on the same disk.
@@ -41,7 +41,7 @@ record Identity(X509Certificate certificate, PrivateKey key) {
     private static final Duration TOLERANCE = Duration.ofDays(1);
 
     /** The tolerance takes no more than a tenth of a short validity. */
-    private static final int TOLERANCE_PART = 10;
+    private static final int TOLERANCE_DIVISOR = 10;
 
     private static final int SERIAL_BITS = 120;
     private static final int YEAR_OF_LONG_TIMES = 2050;
@@ -59,7 +59,7 @@ record Identity(X509Certificate certificate, PrivateKey key) {
     private static final int EXTENDED_KEY_USAGE = 37;
 
     /** Creates a CA, which signs the certificates of servers. */
-    static Identity authority() throws GeneralSecurityException {
+    static CertificateKeyPair newCa() throws GeneralSecurityException {
         return selfSigned(
                 "CN=Claviger authority",
                 extension(BASIC_CONSTRAINTS, true, hex("30030101ff")),
@@ -67,19 +67,21 @@ record Identity(X509Certificate certificate, PrivateKey key) {
                 extension(KEY_USAGE, true, hex("03020106")));
     }
 
-    /** Creates the certificate of clients. It is its own CA, so it opens no port that trusts the other one. */
-    static Identity client() throws GeneralSecurityException {
+    /**
+     * Creates the certificate of clients. It is its own CA, so a port that trusts only the other CA does not accept it.
+     */
+    static CertificateKeyPair client() throws GeneralSecurityException {
         return selfSigned("CN=Claviger client", signs(), uses("2"));
     }
 
     /** Creates the certificate of servers, signed by this CA. */
-    Identity server(HostNames hosts, Duration validity) throws GeneralSecurityException {
+    CertificateKeyPair server(SubjectAltNames hosts, Duration validity) throws GeneralSecurityException {
         KeyPair pair = newKeys();
-        return new Identity(certify(pair.getPublic(), hosts, validity), pair.getPrivate());
+        return new CertificateKeyPair(certify(pair.getPublic(), hosts, validity), pair.getPrivate());
     }
 
     /** Signs a certificate of servers for an existing key. */
-    X509Certificate certify(PublicKey subject, HostNames hosts, Duration validity) throws GeneralSecurityException {
+    X509Certificate certify(PublicKey subject, SubjectAltNames hosts, Duration validity) throws GeneralSecurityException {
         return sign(
                 new X500Principal("CN=Claviger server"),
                 subject,
@@ -133,10 +135,10 @@ record Identity(X509Certificate certificate, PrivateKey key) {
         return generator.generateKeyPair();
     }
 
-    private static Identity selfSigned(String name, byte[]... extensions) throws GeneralSecurityException {
+    private static CertificateKeyPair selfSigned(String name, byte[]... extensions) throws GeneralSecurityException {
         KeyPair pair = newKeys();
         X500Principal self = new X500Principal(name);
-        return new Identity(
+        return new CertificateKeyPair(
                 sign(self, pair.getPublic(), self, pair.getPrivate(), VALIDITY, extensions), pair.getPrivate());
     }
 
@@ -151,7 +153,7 @@ record Identity(X509Certificate certificate, PrivateKey key) {
         byte[][] all = Arrays.copyOf(extensions, extensions.length + 1);
         all[extensions.length] = extension(SUBJECT_KEY, false, keyId(Der.OCTET_STRING, subject));
         // Clients that limit the validity count the tolerance too, and the last second.
-        Instant start = Instant.now().minus(Collections.min(List.of(TOLERANCE, validity.dividedBy(TOLERANCE_PART))));
+        Instant start = Instant.now().minus(Collections.min(List.of(TOLERANCE, validity.dividedBy(TOLERANCE_DIVISOR))));
         byte[] content = Der.element(
                 Der.SEQUENCE,
                 VERSION_3,

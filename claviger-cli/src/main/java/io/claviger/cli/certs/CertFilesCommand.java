@@ -15,11 +15,11 @@ import java.util.Optional;
 
 /** Base class of the commands that write certificates. */
 @CommandLineOnly
-abstract class FilesCommand extends CliCommand {
-    static final String AUTHORITY = "ca.pem";
+abstract class CertFilesCommand extends CliCommand {
+    static final String CA_CERTIFICATE = "ca.pem";
 
     /** Only servers need the files whose names begin with {@code server}. */
-    static final String AUTHORITY_KEY = "server-ca-key.pem";
+    static final String CA_KEY = "server-ca-key.pem";
 
     static final String SERVER = "server.pem";
 
@@ -33,19 +33,19 @@ abstract class FilesCommand extends CliCommand {
                     "how long the server's certificate is valid (default: 3650, or as before). Apple's systems accept up to 825")
     private Optional<Integer> days = Optional.empty();
 
-    FilesCommand(CliContext context) {
+    CertFilesCommand(CliContext context) {
         super(context);
     }
 
     /** Writes the files into the directory, and returns the exit status. */
     abstract int write(Path folder) throws IOException, GeneralSecurityException, BadSecurityFileException;
 
-    /** Returns the validity that the user wants for the certificate of the servers. */
+    /** Returns the validity that the user has requested for the certificate of the servers. */
     final Optional<Duration> validity() {
-        long longest = Identity.VALIDITY.toDays();
-        if (days.isPresent() && days.get() > longest) {
+        long maxDays = CertificateKeyPair.VALIDITY.toDays();
+        if (days.isPresent() && days.get() > maxDays) {
             throw new BadOptionException(
-                    "--days", days.get() + " is more than the " + longest + " days for which the CA is valid");
+                    "--days", days.get() + " is more than the " + maxDays + " days for which the CA is valid");
         }
         return days.map(Duration::ofDays);
     }

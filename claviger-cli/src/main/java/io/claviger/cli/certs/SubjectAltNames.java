@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SNIHostName;
 
 /** The names and addresses of hosts in a certificate of servers. */
-public record HostNames(Set<String> names) {
+public record SubjectAltNames(Set<String> names) {
     /** Matches the name of a host. Numbers with three dots are addresses. */
     private static final Pattern NAME = Pattern.compile(
             "(?![0-9.]+$)[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*");
@@ -39,7 +39,7 @@ public record HostNames(Set<String> names) {
      *
      * @throws BadOptionException if one is neither a name nor an address
      */
-    static HostNames ofServers(Collection<String> hosts) {
+    static SubjectAltNames ofServers(Collection<String> hosts) {
         Set<String> names = new LinkedHashSet<>();
         for (String host : hosts) {
             if (!NAME.matcher(host).matches() && address(host).isEmpty()) {
@@ -50,7 +50,7 @@ public record HostNames(Set<String> names) {
             names.add(host);
         }
         names.addAll(LOCAL);
-        return new HostNames(names);
+        return new SubjectAltNames(names);
     }
 
     /** Refuses a name that Java does not compare with a certificate, although resolvers may know it. */
@@ -68,7 +68,7 @@ public record HostNames(Set<String> names) {
     }
 
     /** Returns the names in a certificate. */
-    public static HostNames of(X509Certificate certificate) {
+    public static SubjectAltNames of(X509Certificate certificate) {
         Set<String> names = new LinkedHashSet<>();
         try {
             Collection<List<?>> found = certificate.getSubjectAlternativeNames();
@@ -80,11 +80,11 @@ public record HostNames(Set<String> names) {
         } catch (CertificateParsingException broken) {
             // Clients find no name in it either.
         }
-        return new HostNames(names);
+        return new SubjectAltNames(names);
     }
 
     /** Returns whether a client accepts the certificate for this host. */
-    public boolean cover(String host) {
+    public boolean covers(String host) {
         String domain = host.substring(Math.max(0, host.indexOf('.')));
         Optional<InetAddress> address = address(host);
         return names.stream()
@@ -112,7 +112,7 @@ public record HostNames(Set<String> names) {
                         .toArray(byte[][]::new));
     }
 
-    /** Reads an address. Never asks for the address of a name. */
+    /** Reads an address. Never resolves a host name. */
     private static Optional<InetAddress> address(String text) {
         try {
             return ADDRESS.matcher(text).matches() ? Optional.of(InetAddress.getByName(text)) : Optional.empty();
