@@ -14,7 +14,7 @@ import java.util.List;
         header = {"Add a node to the cluster.", ""},
         usage = "claviger cluster add [options] NODE=HOST:PORT",
         description = "Start the node first, with all nodes in its --cluster, also itself.")
-final class ClusterAddCommand extends JoinCommand {
+final class ClusterAddCommand extends NodeJoinCommand {
     @Argument(label = "NODE=HOST:PORT")
     private String node = "";
 

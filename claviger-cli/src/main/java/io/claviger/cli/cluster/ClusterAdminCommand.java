@@ -13,7 +13,7 @@ import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
 import java.util.stream.Collectors;
 
-/** The common part of the commands for a cluster: the connection and its failures. */
+/** Base class of the commands for a cluster. Opens the connection and handles its failures. */
 abstract class ClusterAdminCommand extends AdminCommand {
     static final int FAILED = 1;
 

@@ -21,11 +21,11 @@ import io.claviger.cli.options.Command;
         usage = "claviger cluster COMMAND",
         subcommands = {
             ClusterStatusCommand.class,
-            ClusterCheckCommand.class,
-            ClusterLeadCommand.class,
+            ClusterDigestCheckCommand.class,
+            ClusterMoveLeaderCommand.class,
             ClusterAddCommand.class,
             ClusterReplaceCommand.class,
             ClusterRemoveCommand.class,
-            ClusterCancelCommand.class
+            ClusterCancelChangeCommand.class
         })
 public final class ClusterCommand extends GroupCommand {}

@@ -14,7 +14,7 @@ import java.util.List;
         usage = "claviger cluster remove [options] NODE",
         description = "At least three nodes must remain, and a majority of them must work. A leader passes the"
                 + " leadership on first. Stop the node afterwards.")
-final class ClusterRemoveCommand extends NodesCommand {
+final class ClusterRemoveCommand extends MembershipChangeCommand {
     @Argument(label = "NODE")
     private String node = "";
 

@@ -7,13 +7,13 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
-/** {@code claviger cluster replace}: lets a node back in whose data directory is new. */
+/** {@code claviger cluster replace}: adds a node again after it has lost its data directory. */
 @Command(
         name = "replace",
         header = {"Add a node to the cluster again after it has lost its disk.", ""},
         usage = "claviger cluster replace [options] NODE",
         description = "Start the node first, with the same options and an empty data directory.")
-final class ClusterReplaceCommand extends JoinCommand {
+final class ClusterReplaceCommand extends NodeJoinCommand {
     @Argument(label = "NODE")
     private String node = "";
 

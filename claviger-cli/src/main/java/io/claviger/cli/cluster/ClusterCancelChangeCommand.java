@@ -6,14 +6,14 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
-/** {@code claviger cluster cancel}: stops a change of the members. */
+/** {@code claviger cluster cancel}: cancels a membership change. */
 @Command(
         name = "cancel",
         header = {"Cancel a cluster add or replace that is under way.", ""},
         usage = "claviger cluster cancel [options]",
         description = "The members stay as they were. You can add the node again later.")
-final class ClusterCancelCommand extends NodesCommand {
-    ClusterCancelCommand(CliContext context) {
+final class ClusterCancelChangeCommand extends MembershipChangeCommand {
+    ClusterCancelChangeCommand(CliContext context) {
         super(context);
     }
 

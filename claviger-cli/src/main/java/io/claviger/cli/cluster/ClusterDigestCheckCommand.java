@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
                 "Each node computes a digest of its stored state after the same log entry, while clients continue."
                         + " The status is 0 if all are equal, 1 if they differ, 3 if a node could not be compared, and 125"
                         + " without a leader.")
-final class ClusterCheckCommand extends ClusterAdminCommand {
+final class ClusterDigestCheckCommand extends ClusterAdminCommand {
     private static final int DIFFERENT = 1;
     private static final int UNKNOWN = 3;
     private static final int SHOWN_DIGITS = 16;
@@ -37,7 +37,7 @@ final class ClusterCheckCommand extends ClusterAdminCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    ClusterCheckCommand(CliContext context) {
+    ClusterDigestCheckCommand(CliContext context) {
         super(context, UNKNOWN);
     }
 

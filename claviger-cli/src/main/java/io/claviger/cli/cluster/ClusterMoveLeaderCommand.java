@@ -15,11 +15,11 @@ import java.util.List;
         description =
                 "The node must be healthy. Clients reconnect, and their sessions keep their locks. Locks that are bound to a"
                         + " connection end, as at any change of the leader.")
-final class ClusterLeadCommand extends NodesCommand {
+final class ClusterMoveLeaderCommand extends MembershipChangeCommand {
     @Argument(label = "NODE")
     private String node = "";
 
-    ClusterLeadCommand(CliContext context) {
+    ClusterMoveLeaderCommand(CliContext context) {
         super(context);
     }
 

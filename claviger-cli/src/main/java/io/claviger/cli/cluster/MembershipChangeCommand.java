@@ -9,12 +9,12 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
-/** The common part of the commands that change the members of a cluster, and then print them. */
-abstract class NodesCommand extends ClusterAdminCommand {
+/** Base class of the commands that change the members of a cluster, and then print them. */
+abstract class MembershipChangeCommand extends ClusterAdminCommand {
     private static final List<Column> COLUMNS =
             List.of(new Column("NODE", Align.LEFT), new Column("ADDRESS", Align.LEFT), new Column("STATE", Align.LEFT));
 
-    NodesCommand(CliContext context) {
+    MembershipChangeCommand(CliContext context) {
         super(context, FAILED);
     }
 

@@ -6,12 +6,12 @@ import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
-/** The common part of the commands that add a node. They print its progress on standard error. */
-abstract class JoinCommand extends NodesCommand {
+/** Base class of the commands that add a node. They print its progress on standard error. */
+abstract class NodeJoinCommand extends MembershipChangeCommand {
     /** The last line of progress; empty before the first one. */
     private String printed = "";
 
-    JoinCommand(CliContext context) {
+    NodeJoinCommand(CliContext context) {
         super(context);
     }
 
