@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.server.access.AccessRules;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class AccessCommandsTest {
 
     private InJvm access(int status, String line) throws Exception {
         InJvm run = InJvm.start(
-                new ClientOpener(), Map.of("CLAVIGER_ACCESS_FILE", file.toString()), ("access " + line).split(" ", -1));
+                new BackendClientFactory(), Map.of("CLAVIGER_ACCESS_FILE", file.toString()), ("access " + line).split(" ", -1));
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         return run;
     }

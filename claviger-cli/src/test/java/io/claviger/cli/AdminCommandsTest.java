@@ -8,7 +8,7 @@ import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.Pool;
 import io.claviger.PoolLease;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteConfig;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ClavigerServer;
@@ -76,7 +76,7 @@ class AdminCommandsTest {
     private Result run(Map<String, String> environment, String... args) throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("CLAVIGER_URL", url));
         all.putAll(environment);
-        InJvm run = InJvm.start(new ClientOpener(), all, args);
+        InJvm run = InJvm.start(new BackendClientFactory(), all, args);
         int status = run.status();
         return new Result(status, run.out(), run.err());
     }
@@ -435,7 +435,7 @@ class AdminCommandsTest {
     @Test
     void benchStopsAtASignal_andLeavesNothing() throws Exception {
         InJvm bench = InJvm.start(
-                new ClientOpener(), Map.of("CLAVIGER_URL", url), "bench", "--duration", "1h", "--threads", "4");
+                new BackendClientFactory(), Map.of("CLAVIGER_URL", url), "bench", "--duration", "1h", "--threads", "4");
         long end = System.nanoTime() + LONG.toNanos();
         while (list(json("ls", "--json", "claviger-bench/"), "locks").isEmpty()) {
             assertThat(System.nanoTime() - end).isNegative();

@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.tls.Pem;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -17,7 +17,7 @@ class CertsCommandTest {
     private Path home;
 
     private String certs(int status, String words) throws Exception {
-        InJvm run = InJvm.start(new ClientOpener(), Map.of("HOME", home.toString()), ("certs " + words).split(" ", -1));
+        InJvm run = InJvm.start(new BackendClientFactory(), Map.of("HOME", home.toString()), ("certs " + words).split(" ", -1));
         assertThat(run.status()).as(run.err()).isEqualTo(status);
         return run.err();
     }

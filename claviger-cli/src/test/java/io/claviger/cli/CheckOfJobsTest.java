@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.DerivedNames;
 import io.claviger.internal.FormFields;
@@ -135,7 +135,7 @@ class CheckOfJobsTest {
                         })
                         .isInstanceOf(RejectedException.class);
                 for (int i = 0; i < 3; i++) {
-                    assertThat(InJvm.start(new ClientOpener(), environment, check)
+                    assertThat(InJvm.start(new BackendClientFactory(), environment, check)
                                     .status())
                             .isEqualTo(125);
                 }
@@ -147,7 +147,7 @@ class CheckOfJobsTest {
                         .entries("k")
                         .forEach(record -> billing.keyValues().delete(record.key()));
             }
-            assertThat(InJvm.start(new ClientOpener(), environment, check).status())
+            assertThat(InJvm.start(new BackendClientFactory(), environment, check).status())
                     .isZero();
             assertThat(Files.readString(mail)).containsOnlyOnce("backup");
         }

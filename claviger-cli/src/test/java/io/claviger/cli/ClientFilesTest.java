@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ class ClientFilesTest {
     @SuppressWarnings("NullAway.Init") // set before each test
     private Path hostFile;
 
-    private final List<Connection> opened = new ArrayList<>();
+    private final List<ConnectionSettings> opened = new ArrayList<>();
 
     @BeforeEach
     void createFolders() throws Exception {

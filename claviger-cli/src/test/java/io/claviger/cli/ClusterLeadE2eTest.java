@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 150, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterLeadE2eTest {
     private static InJvm run(String url, String... command) throws Exception {
-        return InJvm.start(new ClientOpener(), Map.of("CLAVIGER_URL", url), command);
+        return InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), command);
     }
 
     @Test

@@ -10,7 +10,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.protocol.ldlm.LDLMGrpc;
 import io.claviger.protocol.ldlm.TryLockRequest;
 import io.claviger.server.ClavigerServer;
@@ -161,7 +161,7 @@ class ClusterOutageE2eTest {
     }
 
     private Result run(String nodes, String... args) throws Exception {
-        InJvm run = InJvm.start(new ClientOpener(), Map.of("CLAVIGER_URL", url(nodes), "COLUMNS", "500"), args);
+        InJvm run = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url(nodes), "COLUMNS", "500"), args);
         return new Result(run.status(), run.out(), run.err());
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
 import java.nio.file.Files;
@@ -82,7 +82,7 @@ class DatabaseE2eTest {
     private static String install(String schema, String... options) throws Exception {
         List<String> args = new ArrayList<>(List.of("schema", "--schema", schema));
         args.addAll(List.of(options));
-        InJvm printed = InJvm.start(new ClientOpener(), args.toArray(String[]::new));
+        InJvm printed = InJvm.start(new BackendClientFactory(), args.toArray(String[]::new));
         assertThat(printed.status()).as(printed.err()).isZero();
         sql(new String(printed.bytes(), UTF_8));
         return url("app:" + PASSWORD, schema);
@@ -91,7 +91,7 @@ class DatabaseE2eTest {
     private static InJvm start(String url, String line) {
         List<String> args = new ArrayList<>(List.of(line.split(" ", -1)));
         args.addAll(args.contains("--") ? args.indexOf("--") : args.size(), List.of("--url", url));
-        return InJvm.start(new ClientOpener(), Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new));
+        return InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_CONNECT_TIMEOUT", "60s"), args.toArray(String[]::new));
     }
 
     /** Runs a command, and returns all that it has printed. */
@@ -107,7 +107,7 @@ class DatabaseE2eTest {
     @Test
     void O25_aDatabaseHasNotifications() throws Exception {
         String url = install("notified", "--grant", "app");
-        new NotifiedHosts(new ClientOpener(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", "60s"), home)
+        new NotifiedHosts(new BackendClientFactory(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", "60s"), home)
                 .assertOneMessageForEachChange("backup");
     }
 

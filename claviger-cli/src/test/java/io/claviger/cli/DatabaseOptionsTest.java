@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.ClientOpener;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.options.Urls;
 import io.claviger.postgresql.PostgresSchema;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ class DatabaseOptionsTest {
     private static final String URL = "postgresql://app:s3cret@db.invalid/shop";
 
     private static String refusal(String... args) throws Exception {
-        InJvm run = InJvm.start(new ClientOpener(), args);
+        InJvm run = InJvm.start(new BackendClientFactory(), args);
         assertThat(run.status()).as(run.err()).isEqualTo(2);
         assertThat(run.out() + run.err()).doesNotContain("s3c");
         return run.err();
@@ -102,8 +102,8 @@ class DatabaseOptionsTest {
         Files.writeString(
                 Files.createDirectories(home.resolve("host")).resolve("client.yaml"),
                 "url: " + ofFile + "\npassword-file: password\n");
-        List<Connection> opened = new ArrayList<>();
-        Connection.Opener opener = connection -> {
+        List<ConnectionSettings> opened = new ArrayList<>();
+        ConnectionSettings.ClientFactory opener = connection -> {
             opened.add(connection);
             throw new UnavailableException("there is no server");
         };
@@ -114,7 +114,7 @@ class DatabaseOptionsTest {
 
     @Test
     void schemaQuotesItsNames() throws Exception {
-        InJvm run = InJvm.start(new ClientOpener(), "schema", "--schema", "My locks", "--grant", "app, a\"b");
+        InJvm run = InJvm.start(new BackendClientFactory(), "schema", "--schema", "My locks", "--grant", "app, a\"b");
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(new String(run.bytes(), UTF_8))
                 .startsWith(PostgresSchema.sql("My locks"))

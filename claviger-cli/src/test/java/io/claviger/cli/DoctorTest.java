@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.access.AccessRules;
@@ -50,7 +50,7 @@ class DoctorTest {
 
     private InJvm run(String... words) throws Exception {
         Map<String, String> environment = new HashMap<>(Map.of("HOME", home.toString()));
-        InJvm run = InJvm.start(new ClientOpener(), environment, words);
+        InJvm run = InJvm.start(new BackendClientFactory(), environment, words);
         run.status();
         return run;
     }

@@ -1,7 +1,7 @@
 package io.claviger.cli;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -30,7 +30,7 @@ final class InJvm {
     private final List<Consumer<Signals.Kind>> handlers = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Integer> status;
 
-    private InJvm(Connection.Opener opener, Map<String, String> environment, byte[] input, String... args) {
+    private InJvm(ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
         Map<String, String> complete = new HashMap<>(environment);
         complete.putIfAbsent("PATH", System.getenv("PATH"));
         // The configuration of the host is in the user's home directory.
@@ -42,16 +42,16 @@ final class InJvm {
         status = CompletableFuture.supplyAsync(() -> line.execute(args), task -> new Thread(task, "claviger").start());
     }
 
-    static InJvm start(Connection.Opener opener, Map<String, String> environment, String... args) {
+    static InJvm start(ConnectionSettings.ClientFactory opener, Map<String, String> environment, String... args) {
         return new InJvm(opener, environment, new byte[0], args);
     }
 
     /** Starts a command with bytes on its standard input. */
-    static InJvm start(Connection.Opener opener, Map<String, String> environment, byte[] input, String... args) {
+    static InJvm start(ConnectionSettings.ClientFactory opener, Map<String, String> environment, byte[] input, String... args) {
         return new InJvm(opener, environment, input, args);
     }
 
-    static InJvm start(Connection.Opener opener, String... args) {
+    static InJvm start(ConnectionSettings.ClientFactory opener, String... args) {
         return new InJvm(opener, Map.of(), new byte[0], args);
     }
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.ClientOpener;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.ShellCommand;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
@@ -31,7 +31,7 @@ class JobNotificationsTest {
     private final String url = "local:" + UUID.randomUUID();
     private final LockClient others = LockClient.connect(url);
     private volatile boolean down;
-    private final Connection.Opener opener = connection -> {
+    private final ConnectionSettings.ClientFactory opener = connection -> {
         if (down) {
             throw new UnavailableException("lock1 refuses connections");
         }
@@ -79,7 +79,7 @@ class JobNotificationsTest {
 
     private NotifiedHosts hostsOf(String identity, ClavigerServer server) {
         return new NotifiedHosts(
-                new ClientOpener(),
+                new BackendClientFactory(),
                 Map.of(
                         "CLAVIGER_URL", server.fronts().get(0).text(),
                         "CLAVIGER_PASSWORD", Identities.password(identity),

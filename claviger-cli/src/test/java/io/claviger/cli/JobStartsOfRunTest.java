@@ -7,7 +7,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.kv.Value;
@@ -30,7 +30,7 @@ class JobStartsOfRunTest {
     private final String url = "local:" + UUID.randomUUID();
     private final LockClient others = LockClient.connect(url);
     private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
-    private final Connection.Opener opener = connection -> {
+    private final ConnectionSettings.ClientFactory opener = connection -> {
         RuntimeException failure = failures.poll();
         if (failure != null) {
             throw failure;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpServer;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ class JobsPageE2eTest {
                     "*",
                     "PATH",
                     home + ":" + JobServer.HOME.resolve("bin") + ":" + System.getenv("PATH"));
-            new NotifiedHosts(new ClientOpener(), environment, home).job(127, "nightly", "./\"backup\".sh");
+            new NotifiedHosts(new BackendClientFactory(), environment, home).job(127, "nightly", "./\"backup\".sh");
             String local = "http://127.0.0.1:" + web.getAddress().getPort();
             for (String line : Files.readAllLines(Path.of("../docs/jobs.md"))) {
                 if (line.startsWith("*/5 * * * *  claviger once check")) {

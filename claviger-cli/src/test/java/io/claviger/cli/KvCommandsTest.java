@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -63,7 +63,7 @@ class KvCommandsTest {
     private Result run(Map<String, String> environment, byte[] input, String... args) throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("CLAVIGER_URL", url));
         all.putAll(environment);
-        InJvm run = InJvm.start(new ClientOpener(), all, input, args);
+        InJvm run = InJvm.start(new BackendClientFactory(), all, input, args);
         int status = run.status();
         return new Result(status, run.out() + new String(run.bytes(), UTF_8), run.err());
     }
@@ -81,7 +81,7 @@ class KvCommandsTest {
     }
 
     private byte[] get(String key) throws Exception {
-        InJvm run = InJvm.start(new ClientOpener(), Map.of("CLAVIGER_URL", url), "kv", "get", key);
+        InJvm run = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url), "kv", "get", key);
         assertThat(run.status()).as(run.err()).isZero();
         assertThat(run.out()).isEmpty();
         return run.bytes();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.Lease;
 import io.claviger.LockClient;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.kv.Value;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,14 +28,14 @@ class KvOnTableE2eTest {
 
     @BeforeEach
     void makeTable() throws Exception {
-        InJvm create = InJvm.start(new ClientOpener(), Emulated.here(), "table", "create", "--layout=dynalock", table);
+        InJvm create = InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", table);
         assertThat(create.status()).as(create.err()).isZero();
         url = Emulated.url(table) + "&layout=dynalock";
     }
 
     private InJvm kv(String... args) throws Exception {
         Map<String, String> environment = Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT);
-        InJvm run = InJvm.start(new ClientOpener(), environment, args);
+        InJvm run = InJvm.start(new BackendClientFactory(), environment, args);
         run.status();
         return run;
     }
@@ -71,7 +71,7 @@ class KvOnTableE2eTest {
         assertThat(kv("once", "ls").out()).containsPattern("job +v1 +succeeded +\\S+ +2 ");
         assertDone(kv("once", "forget", "job", "v1"));
         assertThat(kv("run", "--one-of", "a,b", "gpus", "--", "true").err()).contains("A Claviger server");
-        InJvm create = InJvm.start(new ClientOpener(), Emulated.here(), "table", "create", table + "-native");
+        InJvm create = InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", table + "-native");
         assertDone(create);
         url = Emulated.url(table + "-native");
         for (InJvm refused : List.of(kv("run", "--once", "v1", "job", "--", "true"), kv("once", "ls"))) {
@@ -83,7 +83,7 @@ class KvOnTableE2eTest {
     @Test
     void O25_aTableHasNotifications(@TempDir Path home) throws Exception {
         new NotifiedHosts(
-                        new ClientOpener(),
+                        new BackendClientFactory(),
                         Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
                         home)
                 .assertOneMessageForEachChange("backup");

@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.engine.Bytes;
 import io.claviger.engine.Command;
 import io.claviger.engine.EngineObserver;
@@ -152,7 +152,7 @@ class LargeStateE2eTest {
 
     private void awaitEqualStates(TestCluster cluster) throws Exception {
         until("equal states", () -> {
-            InJvm check = InJvm.start(new ClientOpener(), "cluster", "check", "--url", cluster.uri(TestCluster.ALL));
+            InJvm check = InJvm.start(new BackendClientFactory(), "cluster", "check", "--url", cluster.uri(TestCluster.ALL));
             int status = check.status();
             assertThat(check.out() + check.err()).doesNotContain("heap", "different");
             return status == 0;

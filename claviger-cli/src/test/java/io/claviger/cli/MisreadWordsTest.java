@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ class MisreadWordsTest {
         String[] words = Stream.of(line.split(" ", -1))
                 .map(word -> word.replace('␣', ' '))
                 .toArray(String[]::new);
-        InJvm run = InJvm.start(new ClientOpener(), environment, words);
+        InJvm run = InJvm.start(new BackendClientFactory(), environment, words);
         assertThat(run.status()).as(line + ": " + run.err()).isEqualTo(status);
         return run;
     }

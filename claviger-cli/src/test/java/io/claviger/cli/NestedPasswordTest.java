@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.server.ClavigerServer;
 import io.claviger.server.ServerConfig;
 import io.claviger.server.security.Security;
@@ -43,7 +43,7 @@ class NestedPasswordTest {
     }
 
     private static String error(String line, Map<String, String> environment) throws Exception {
-        InJvm command = InJvm.start(new ClientOpener(), environment, line.split(" ", -1));
+        InJvm command = InJvm.start(new BackendClientFactory(), environment, line.split(" ", -1));
         assertThat(command.status()).as(line).isPositive();
         return command.err();
     }

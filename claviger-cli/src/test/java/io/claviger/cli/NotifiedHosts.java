@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,11 +16,11 @@ final class NotifiedHosts {
     /** Its key does not change during a test. */
     static final String RARE = "0 0 29 2 *";
 
-    private final Connection.Opener opener;
+    private final ConnectionSettings.ClientFactory opener;
     private final Map<String, String> environment;
     private final Path inbox;
 
-    NotifiedHosts(Connection.Opener opener, Map<String, String> environment, Path home) {
+    NotifiedHosts(ConnectionSettings.ClientFactory opener, Map<String, String> environment, Path home) {
         this.opener = opener;
         this.environment = new HashMap<>(environment);
         this.environment.putAll(Map.of("HOME", home.toString(), "TZ", "UTC"));

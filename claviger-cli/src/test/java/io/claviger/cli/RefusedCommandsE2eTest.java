@@ -11,7 +11,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.election.LeaderElection;
@@ -77,7 +77,7 @@ class RefusedCommandsE2eTest {
 
     private InJvm claviger(String identity, String... words) {
         return InJvm.start(
-                new ClientOpener(),
+                new BackendClientFactory(),
                 Map.of("CLAVIGER_URL", url(), "CLAVIGER_PASSWORD", Identities.password(identity)),
                 words);
     }
@@ -94,7 +94,7 @@ class RefusedCommandsE2eTest {
         Path gate = folder.resolve("gate");
         String script = "touch \"$0.started\"; until test -e \"$0\"; do sleep 0.05; done";
         InJvm job = InJvm.start(
-                new ClientOpener(),
+                new BackendClientFactory(),
                 Map.of("CLAVIGER_URL", url(), "CLAVIGER_PASSWORD_FILE", password.toString()),
                 "run",
                 "--once",

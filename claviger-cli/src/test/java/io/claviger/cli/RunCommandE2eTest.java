@@ -7,7 +7,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests {@code claviger run} and {@code hold} with locks in this JVM and real commands. */
 class RunCommandE2eTest {
     private final String uri = "local:" + UUID.randomUUID();
-    private final Connection.Opener opener = connection -> LockClient.connect(uri);
+    private final ConnectionSettings.ClientFactory opener = connection -> LockClient.connect(uri);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -249,14 +249,14 @@ class RunCommandE2eTest {
 
     @Test
     void serverThatIsNotThereIs125_andOneThatRefusesUs() throws Exception {
-        Connection.Opener nobody = connection -> {
+        ConnectionSettings.ClientFactory nobody = connection -> {
             throw new UnavailableException(
                     "no server at " + connection.backend().url() + ": refused");
         };
         InJvm gone = InJvm.start(nobody, "--url", "claviger://h:1", "run", "n", "--", "true");
         assertThat(gone.status()).isEqualTo(125);
         assertThat(gone.err()).isEqualTo("claviger run: no server at claviger://h:1: refused\n");
-        Connection.Opener strict = connection -> {
+        ConnectionSettings.ClientFactory strict = connection -> {
             throw new RejectedException("wrong password");
         };
         InJvm refused = InJvm.start(strict, "hold", "--url", "claviger://h:1", "n");

@@ -2,8 +2,8 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
-import io.claviger.cli.command.GraceRules;
+import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.cli.command.GraceErrorMessages;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.testkit.DynamoEmulator;
 import io.claviger.testkit.FaultProxy;
@@ -40,14 +40,14 @@ class RunOnTableE2eTest {
 
     @BeforeEach
     void makeTable() throws Exception {
-        assertThat(InJvm.start(new ClientOpener(), Emulated.here(), "table", "create", table)
+        assertThat(InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", table)
                         .status())
                 .isZero();
     }
 
     private InJvm here(String url, String... args) throws Exception {
         InJvm run = InJvm.start(
-                new ClientOpener(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT), args);
+                new BackendClientFactory(), Map.of("CLAVIGER_URL", url, "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT), args);
         run.status();
         return run;
     }
@@ -100,7 +100,7 @@ class RunOnTableE2eTest {
 
     @Test
     void hold_releasesAfterASignal() throws Exception {
-        InJvm hold = InJvm.start(new ClientOpener(), Map.of("CLAVIGER_URL", Emulated.url(table)), "hold", "n");
+        InJvm hold = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", Emulated.url(table)), "hold", "n");
         ToolProcess.until("it holds", () -> hold.out().startsWith("held n token "));
         hold.signal(io.claviger.cli.process.Signals.Kind.TERM);
         assertThat(hold.status()).isZero();
@@ -113,7 +113,7 @@ class RunOnTableE2eTest {
     void aJobRunsThoughTheTableAnswersOnlyAfterEightSeconds() throws Exception {
         try (FaultProxy proxy = proxy()) {
             proxy.hold(FaultProxy.Direction.TO_CLIENT);
-            InJvm run = InJvm.start(new ClientOpener(), Map.of("CLAVIGER_URL", url(proxy)), "run", "n", "--", "true");
+            InJvm run = InJvm.start(new BackendClientFactory(), Map.of("CLAVIGER_URL", url(proxy)), "run", "n", "--", "true");
             Thread.sleep(8_000);
             proxy.heal();
             assertThat(run.status()).as(run.err()).isZero();
@@ -130,7 +130,7 @@ class RunOnTableE2eTest {
                 : new String[] {"hold", "n"};
         try (Program holder = Program.java("claviger", environment, words)) {
             holder.awaitOut("held");
-            assertThat(InJvm.start(new ClientOpener(), Emulated.here(), "table", "delete", "--yes", table)
+            assertThat(InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "delete", "--yes", table)
                             .status())
                     .isZero();
 
@@ -161,7 +161,7 @@ class RunOnTableE2eTest {
         try (FaultProxy proxy = proxy()) {
             Path up = directory.resolve("up");
             InJvm run = InJvm.start(
-                    new ClientOpener(),
+                    new BackendClientFactory(),
                     Map.of("CLAVIGER_URL", url(proxy), "CLAVIGER_CONNECT_TIMEOUT", Emulated.PATIENT),
                     "run",
                     "n",
@@ -198,7 +198,7 @@ class RunOnTableE2eTest {
         assertRefused(
                 here(Emulated.url(table) + "&lease=4s", "run", "n", "--", "true"),
                 2,
-                "claviger run: --grace 5s is too long for the lease of 4s" + GraceRules.LEASE);
+                "claviger run: --grace 5s is too long for the lease of 4s" + GraceErrorMessages.LEASE);
         assertThat(here(Emulated.url(table), "run", "--grace=30s", "n", "--", "true")
                         .status())
                 .isZero();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.kv.Entry;
@@ -34,7 +34,7 @@ class RunOnceTest {
 
     private final String url = "local:" + UUID.randomUUID();
     private final LockClient others = LockClient.connect(url);
-    private final Connection.Opener opener = connection -> LockClient.connect(url);
+    private final ConnectionSettings.ClientFactory opener = connection -> LockClient.connect(url);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets this field.
@@ -298,7 +298,7 @@ class RunOnceTest {
                 "--one-of gpus | | is the list of --one-of"
             })
     void badInputIsRefusedBeforeConnecting(String options, String emptyVariable, String message) throws Exception {
-        Connection.Opener unreachable = connection -> {
+        ConnectionSettings.ClientFactory unreachable = connection -> {
             throw new UnavailableException("connected");
         };
         String[] words = ("run " + options + " -- true")

@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the options that {@code run} and {@code hold} reject before they open a client. */
 class RunOptionsTest {
-    private static final Connection.Opener NOBODY = connection -> {
+    private static final ConnectionSettings.ClientFactory NOBODY = connection -> {
         throw new AssertionError("somebody was asked");
     };
 

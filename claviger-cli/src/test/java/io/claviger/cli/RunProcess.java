@@ -3,7 +3,7 @@ package io.claviger.cli;
 import io.claviger.LockClient;
 import io.claviger.LossReason;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ final class RunProcess {
         Thread revoker = new Thread(() -> revokeOnce(locks, Path.of(System.getProperty("revoke", "/none"))));
         revoker.setDaemon(true);
         revoker.start();
-        Connection.Opener opener = connection -> LockClient.over(locks);
+        ConnectionSettings.ClientFactory opener = connection -> LockClient.over(locks);
         System.exit(ClavigerCommand.commandLine(new CliContext(
                         System.getenv(), Path.of("/none"), opener, Signals::handle, System.in, System.out))
                 .execute(args));

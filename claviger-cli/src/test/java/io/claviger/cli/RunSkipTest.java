@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RunSkipTest {
     private final String url = "local:" + UUID.randomUUID();
     private final LockClient others = LockClient.connect(url);
-    private final Connection.Opener opener = connection -> LockClient.connect(url);
+    private final ConnectionSettings.ClientFactory opener = connection -> LockClient.connect(url);
 
     @AfterEach
     void close() {
@@ -67,7 +67,7 @@ class RunSkipTest {
 
     @Test
     void aMissingServerIsAnError() throws Exception {
-        Connection.Opener unreachable = connection -> {
+        ConnectionSettings.ClientFactory unreachable = connection -> {
             throw new UnavailableException("cannot reach lock1");
         };
         InJvm run = InJvm.start(unreachable, "run", "--skip", "n", "--", "true");

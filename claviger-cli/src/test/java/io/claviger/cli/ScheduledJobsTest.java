@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +21,7 @@ class ScheduledJobsTest {
 
     private final String url = "local:" + UUID.randomUUID();
     private final LockClient others = LockClient.connect(url);
-    private final Connection.Opener opener = connection -> LockClient.connect(url);
+    private final ConnectionSettings.ClientFactory opener = connection -> LockClient.connect(url);
 
     @AfterEach
     void close() {

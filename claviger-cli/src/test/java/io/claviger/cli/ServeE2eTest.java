@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.testkit.UnknownHost;
 import java.net.InetAddress;
@@ -47,7 +47,7 @@ class ServeE2eTest {
     private static Program.Result inThisJvm(String argument) throws Exception {
         Map<String, String> variables =
                 Map.of("CLAVIGER_VOLATILE", "true", "CLAVIGER_GRPC_PORT", "off", "CLAVIGER_HTTP_PORT", "off");
-        InJvm server = InJvm.start(new ClientOpener(), variables, "serve", argument);
+        InJvm server = InJvm.start(new BackendClientFactory(), variables, "serve", argument);
         return new Program.Result(server.status(), server.out(), server.err());
     }
 

@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.output.ProgramName;
 import io.claviger.testkit.internal.FreePorts;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ class ShortClassPathE2eTest {
     @Test
     void aTableWorks_althoughTheLauncherHasNotSeenItsUrl() throws Exception {
         InJvm create =
-                InJvm.start(new ClientOpener(), Emulated.here(), "table", "create", "--layout=dynalock", "short-path");
+                InJvm.start(new BackendClientFactory(), Emulated.here(), "table", "create", "--layout=dynalock", "short-path");
         assertThat(create.status()).as(create.err()).isZero();
 
         String url = "--url=" + Emulated.url("short-path") + "&layout=dynalock";

@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.testkit.UnknownHost;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ class TableCommandE2eTest {
     }
 
     private InJvm claviger(String... args) throws Exception {
-        InJvm run = InJvm.start(new ClientOpener(), environment, args);
+        InJvm run = InJvm.start(new BackendClientFactory(), environment, args);
         run.status();
         return run;
     }
@@ -152,7 +152,7 @@ class TableCommandE2eTest {
         claviger("table", "create", table);
         Map<String, String> eager = new HashMap<>(environment);
         eager.put("CLAVIGER_YES", "true");
-        InJvm run = InJvm.start(new ClientOpener(), eager, "table", "delete", table);
+        InJvm run = InJvm.start(new BackendClientFactory(), eager, "table", "delete", table);
         assertThat(run.status()).isEqualTo(2);
         assertThat(run.err())
                 .isEqualTo("claviger table delete: ignoring CLAVIGER_YES. Write --yes on the command line: "

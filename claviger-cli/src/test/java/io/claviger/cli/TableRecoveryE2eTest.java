@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,7 +63,7 @@ class TableRecoveryE2eTest {
                 "http://127.0.0.1:" + service.getAddress().getPort(),
                 "CLAVIGER_REGION",
                 Emulated.REGION);
-        InJvm run = InJvm.start(new ClientOpener(), environment, "table", "create", "locks", option);
+        InJvm run = InJvm.start(new BackendClientFactory(), environment, "table", "create", "locks", option);
         run.status();
         return run;
     }

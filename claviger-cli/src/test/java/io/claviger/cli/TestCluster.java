@@ -7,7 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
@@ -139,7 +139,7 @@ final class TestCluster implements AutoCloseable {
                                     .count()
                             == ALL.length);
         }
-        InJvm lead = InJvm.start(new ClientOpener(), "cluster", "lead", name, "--url", uri(ALL));
+        InJvm lead = InJvm.start(new BackendClientFactory(), "cluster", "lead", name, "--url", uri(ALL));
         assertThat(lead.status()).as(lead.err()).isZero();
     }
 

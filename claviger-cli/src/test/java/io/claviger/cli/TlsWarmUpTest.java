@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ class TlsWarmUpTest {
             String command, String file, String variable, boolean expected, @TempDir Path folder) throws IOException {
         Files.createFile(folder.resolve(file));
         CliContext context =
-                new CliContext(Map.of(variable, "a"), folder, new ClientOpener(), signal -> {}, System.in, System.out);
+                new CliContext(Map.of(variable, "a"), folder, new BackendClientFactory(), signal -> {}, System.in, System.out);
 
         assertThat(TlsWarmUp.isLikely(context, List.of(command.split(" ")))).isEqualTo(expected);
     }

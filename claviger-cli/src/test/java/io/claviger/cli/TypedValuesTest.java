@@ -3,8 +3,8 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.ClientOpener;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.BackendClientFactory;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ServerBackend;
 import io.claviger.cli.options.ConfigFile;
 import io.claviger.client.RemoteConfig;
@@ -31,7 +31,7 @@ class TypedValuesTest {
 
     private InJvm run(String... words) throws Exception {
         environment.putIfAbsent("HOME", home.toString());
-        Connection.Opener opener = connection -> {
+        ConnectionSettings.ClientFactory opener = connection -> {
             opened.add(((ServerBackend) connection.backend()).config(connection));
             throw new UnavailableException("there is no server");
         };
@@ -133,7 +133,7 @@ class TypedValuesTest {
     @ValueSource(strings = {"http://localhost:3145", "tcp://a:1", "a:port"})
     void anotherUrlGetsTheFormOfAServer(String url) throws Exception {
         assertRefused(
-                InJvm.start(new ClientOpener(), "run", "--url", url, "nightly", "--", "true"),
+                InJvm.start(new BackendClientFactory(), "run", "--url", url, "nightly", "--", "true"),
                 "Write HOST:PORT (by default the port is 7654)");
     }
 

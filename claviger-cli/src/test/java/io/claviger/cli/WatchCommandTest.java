@@ -6,7 +6,7 @@ import com.google.gson.JsonParser;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.Watch;
-import io.claviger.cli.command.ClientOpener;
+import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.process.ToolProcess;
 import io.claviger.kv.Value;
@@ -48,7 +48,7 @@ class WatchCommandTest {
 
     private InJvm watch(String arguments) {
         return InJvm.start(
-                new ClientOpener(),
+                new BackendClientFactory(),
                 Map.of("CLAVIGER_URL", url, "CLAVIGER_WAIT", "1ms"),
                 ("watch " + arguments).split(" ", -1));
     }

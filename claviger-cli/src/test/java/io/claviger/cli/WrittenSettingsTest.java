@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.UnavailableException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ class WrittenSettingsTest {
 
     private final Path home;
     private final Path folder;
-    private final List<Connection> opened = new ArrayList<>();
+    private final List<ConnectionSettings> opened = new ArrayList<>();
 
     WrittenSettingsTest(@TempDir Path directory) throws Exception {
         home = directory.resolve("a b+c");

@@ -61,7 +61,7 @@ abstract class AccessFileCommand extends CliCommand {
 
     /** Prints a line on standard error. */
     final void printNotice(String line) {
-        complain(TerminalText.of(line));
+        printError(TerminalText.of(line));
     }
 
     /** Warns of each pattern that will probably not match the intended names. */

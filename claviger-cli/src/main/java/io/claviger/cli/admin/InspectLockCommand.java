@@ -3,8 +3,8 @@ package io.claviger.cli.admin;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.command.LiteralOption;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LiteralNameOption;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
@@ -20,7 +20,7 @@ abstract class InspectLockCommand extends AdminCommand {
     private final JsonOption format = new JsonOption();
 
     @OptionGroup
-    private final LiteralOption literal = new LiteralOption();
+    private final LiteralNameOption literal = new LiteralNameOption();
 
     @Argument(label = "NAME")
     private String lock = "";
@@ -40,7 +40,7 @@ abstract class InspectLockCommand extends AdminCommand {
     abstract void printPool(String name, List<PoolItemFinder.TakenItem> items, Optional<Report> queue);
 
     private void printFree() {
-        Optional<String> pause = backend().pause(place());
+        Optional<String> pause = backend().pause(connectionSettings());
         out().println(TerminalText.of(lock
                 + pause.map(text -> " has no holder, but cannot be granted yet: " + text)
                         .orElse(" is free")));
@@ -48,7 +48,7 @@ abstract class InspectLockCommand extends AdminCommand {
 
     @Override
     protected final int run() {
-        LockNames.check(List.of(lock));
+        LockNameValidator.check(List.of(lock));
         try (RemoteAdmin admin = open()) {
             Optional<Report> report = admin.lock(lock);
             List<PoolItemFinder.TakenItem> items = PoolItemFinder.of(admin, lock);

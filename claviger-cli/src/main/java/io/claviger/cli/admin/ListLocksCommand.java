@@ -4,7 +4,7 @@ import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
@@ -43,7 +43,7 @@ public final class ListLocksCommand extends AdminCommand {
     private final JsonOption format = new JsonOption();
 
     @OptionGroup
-    private final LiteralOption literal = new LiteralOption();
+    private final LiteralNameOption literal = new LiteralNameOption();
 
     @Argument(label = "PREFIX", optional = true)
     private String prefix = "";
@@ -96,7 +96,7 @@ public final class ListLocksCommand extends AdminCommand {
             Table table = table(columns());
             forEachLock(admin, lock -> table.add(out(), row(lock)));
             if (!table.finish(out())) {
-                complain("no lock is in use"
+                printError("no lock is in use"
                         + (prefix.isEmpty() ? "" : " whose name begins with " + LockWords.quoted(prefix)));
             }
             return 0;

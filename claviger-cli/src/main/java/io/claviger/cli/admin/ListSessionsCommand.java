@@ -50,7 +50,7 @@ public final class ListSessionsCommand extends AdminCommand {
             Table table = new Table(COLUMNS, columns());
             admin.forEachSession(session -> table.add(out(), row(session)));
             if (!table.finish(out())) {
-                complain("no client is connected");
+                printError("no client is connected");
             }
             return 0;
         }

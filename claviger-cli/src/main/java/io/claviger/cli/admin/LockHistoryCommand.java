@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.Command;
 import io.claviger.cli.options.OptionGroup;
@@ -52,7 +52,7 @@ public final class LockHistoryCommand extends AdminCommand {
     private final JsonOption format = new JsonOption();
 
     @OptionGroup
-    private final LiteralOption literal = new LiteralOption();
+    private final LiteralNameOption literal = new LiteralNameOption();
 
     @Argument(label = "NAME", optional = true)
     private String name = "";
@@ -79,7 +79,7 @@ public final class LockHistoryCommand extends AdminCommand {
             events.forEach(event -> table.add(out(), row(event)));
             if (!table.finish(out())) {
                 // The server leaves out the events of all names for which the caller lacks the role read.
-                complain(
+                printError(
                         name.isEmpty()
                                 ? "there is no event that this client may read"
                                 : "nothing has happened yet to " + LockWords.quoted(name));

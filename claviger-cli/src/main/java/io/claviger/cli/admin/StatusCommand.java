@@ -75,7 +75,7 @@ public final class StatusCommand extends AdminCommand {
     private void printDatabase(DatabaseBackend backend, ServerStatus status) {
         String database = backend.describe();
         String schema = backend.schema();
-        Optional<String> pause = backend.pause(place());
+        Optional<String> pause = backend.pause(connectionSettings());
         if (format.json) {
             Json.print(out(), AdminJson.databaseStatus(database, schema, status, pause.isPresent()));
             return;

@@ -2,8 +2,8 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.LiteralOption;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LiteralNameOption;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -61,7 +61,7 @@ public final class UnlockCommand extends AdminCommand {
     private boolean now;
 
     @OptionGroup
-    private final LiteralOption literal = new LiteralOption();
+    private final LiteralNameOption literal = new LiteralNameOption();
 
     @Argument(label = "NAME")
     private String lock = "";
@@ -75,7 +75,7 @@ public final class UnlockCommand extends AdminCommand {
 
     @Override
     protected int run() throws InterruptedException {
-        LockNames.check(List.of(lock));
+        LockNameValidator.check(List.of(lock));
         GrantSelection selection = selection();
         try (RemoteAdmin admin = open()) {
             int count = revoke(admin, selection.grants());
@@ -85,7 +85,7 @@ public final class UnlockCommand extends AdminCommand {
                 if (!inUse) {
                     literal.check(lock);
                 }
-                complain(TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
+                printError(TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
                 return NOTHING;
             }
             String outcome = "revoked " + TerminalText.of(lock) + " from " + LockWords.counted(count, "holder")
@@ -152,7 +152,7 @@ public final class UnlockCommand extends AdminCommand {
                 .filter(Claim::revoked)
                 .anyMatch(holder -> holder.leaseLeft().isEmpty() && ProtocolTexts.isLdlmClient(holder.label()));
         if (silent) {
-            complain("a client of LDLM holds the lock and cannot be told. The lock stays taken until this client"
+            printError("a client of LDLM holds the lock and cannot be told. The lock stays taken until this client"
                     + " unlocks it or disconnects. --now frees it at once");
         }
     }

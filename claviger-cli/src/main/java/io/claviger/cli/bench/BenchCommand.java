@@ -7,7 +7,7 @@ import io.claviger.cli.bench.BenchLoadGenerator.LoadResult;
 import io.claviger.cli.bench.BenchLoadGenerator.LatencyPercentiles;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.BadOptionException;
@@ -84,8 +84,8 @@ public final class BenchCommand extends AdminCommand {
         // The session is bound to the connection, so the server frees the locks even if this process is killed.
         // A database has no such sessions.
         Optional<Duration> ttl = usesDatabase() ? Optional.empty() : Optional.of(Duration.ZERO);
-        Connection bound = new Connection(connection, name(), ttl, Optional.empty(), Optional.empty());
-        try (LockClient client = context.opener().open(bound)) {
+        ConnectionSettings bound = new ConnectionSettings(connection, name(), ttl, Optional.empty(), Optional.empty());
+        try (LockClient client = context.clientFactory().open(bound)) {
             BenchResults results = measure(client, setup, format.json);
             Signals.Kind signal = signal();
             if (signal != null) {
@@ -109,7 +109,7 @@ public final class BenchCommand extends AdminCommand {
             return new BenchSetup(
                     status(admin),
                     usesDatabase() ? backend().describe() : admin.server().toString(),
-                    Connection.isThisHost(admin.server().host()),
+                    ConnectionSettings.isThisHost(admin.server().host()),
                     duration,
                     threads);
         }

@@ -58,11 +58,11 @@ abstract class CertFilesCommand extends CliCommand {
         try {
             return write(folder.toAbsolutePath().normalize());
         } catch (IOException failed) {
-            complain(TerminalText.of(problem(failed)));
+            printError(TerminalText.of(problem(failed)));
         } catch (BadSecurityFileException unusable) {
-            complain(TerminalText.of(unusable.getMessage() + ". To choose another directory: --dir DIR"));
+            printError(TerminalText.of(unusable.getMessage() + ". To choose another directory: --dir DIR"));
         } catch (GeneralSecurityException missing) {
-            complain("this Java cannot make certificates: " + missing.getMessage());
+            printError("this Java cannot make certificates: " + missing.getMessage());
         }
         return NOTHING;
     }

@@ -74,7 +74,7 @@ final class CertsInitCommand extends CertFilesCommand {
                 .filter(file -> Files.exists(file, LinkOption.NOFOLLOW_LINKS))
                 .findFirst();
         if (first.isPresent()) {
-            complain(TerminalText.of(first.get().toString()) + " exists already, so nothing was written."
+            printError(TerminalText.of(first.get().toString()) + " exists already, so nothing was written."
                     + " For other hosts: claviger certs renew HOST... To begin anew, move the old files away, and restart"
                     + " the servers afterwards");
             return NOTHING;

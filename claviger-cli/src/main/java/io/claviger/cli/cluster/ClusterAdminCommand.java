@@ -37,7 +37,7 @@ abstract class ClusterAdminCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             return run(admin);
         } catch (RejectedException refused) {
-            complain(refused.getMessage() + context.hintForJob(refused));
+            printError(refused.getMessage() + context.hintForJob(refused));
             return Reasons.has(refused, Denial.ROLE) ? ExitCodes.NO_SERVER : refusedStatus;
         } catch (UnavailableException failed) {
             if (!RemoteAdmin.nodesOf(failed).isEmpty()) {
@@ -52,7 +52,7 @@ abstract class ClusterAdminCommand extends AdminCommand {
     }
 
     private String servers(ServerBackend nodes) {
-        return nodes.config(place()).servers().stream()
+        return nodes.config(connectionSettings()).servers().stream()
                 .map(ServerAddress::toString)
                 .collect(Collectors.joining(", "));
     }

@@ -59,7 +59,7 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
             to.flush();
         }
         if (nodes.stream().anyMatch(NodeDetails::differs)) {
-            complain("the states of the nodes differ. Run claviger cluster check, and see recovery.md in the manual");
+            printError("the states of the nodes differ. Run claviger cluster check, and see recovery.md in the manual");
         }
         return 0;
     }

@@ -22,12 +22,12 @@ abstract class NodeJoinCommand extends MembershipChangeCommand {
 
     private void print(String line) {
         if (printed.isEmpty()) {
-            complain("the change continues if you interrupt this command. To stop it, run: claviger cluster cancel"
+            printError("the change continues if you interrupt this command. To stop it, run: claviger cluster cancel"
                     + serverOption());
         }
         if (!line.equals(printed)) {
             printed = line;
-            complain(line);
+            printError(line);
         }
     }
 }

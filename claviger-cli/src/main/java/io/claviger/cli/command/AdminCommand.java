@@ -13,25 +13,25 @@ public abstract class AdminCommand extends CliCommand {
         super(context);
     }
 
-    /** Connects to the server. <b>Blocks</b> until it answers. */
+    /** Connects to the server. <b>Blocks</b> until it responds. */
     protected final RemoteAdmin open() {
-        return backend().openAdmin(place());
+        return backend().openAdmin(connectionSettings());
     }
 
     /** Returns the backend that {@code --url} names. */
     protected final Backend backend() {
-        return place().backend();
+        return connectionSettings().backend();
     }
 
-    /** Returns where the locks are. */
-    protected final Connection place() {
-        return Connection.of(connection, name());
+    /** Returns the settings of the connection to the backend. */
+    protected final ConnectionSettings connectionSettings() {
+        return ConnectionSettings.of(connection, name());
     }
 
     /**
      * Ends a command that needs a Claviger server, if the URL names a database.
      *
-     * @param instead a sentence that says what to use for a database
+     * @param instead a sentence that states what to use for a database
      */
     protected final void refuseDatabase(String instead) {
         if (backend() instanceof DatabaseBackend) {

@@ -46,21 +46,21 @@ public abstract sealed class Backend permits ServerBackend, DatabaseBackend, Tab
                 : new OtherBackend(typed, url);
     }
 
-    /** Does the work of {@link Connection.Opener#open(Connection, Consumer)}. */
-    abstract LockClient open(Connection connection, Consumer<String> refusals);
+    /** Does the work of {@link ConnectionSettings.ClientFactory#open(ConnectionSettings, Consumer)}. */
+    abstract LockClient open(ConnectionSettings connection, Consumer<String> refusals);
 
-    /** Does the work of {@link Connection.Opener#openReader}. */
-    LockClient openReader(Connection connection) {
+    /** Does the work of {@link ConnectionSettings.ClientFactory#openReader}. */
+    LockClient openReader(ConnectionSettings connection) {
         return open(connection, reason -> {});
     }
 
     /**
-     * Connects an administration client. <b>Blocks</b> until the backend answers.
+     * Connects an administration client. <b>Blocks</b> until the backend responds.
      *
      * @throws BadOptionException if an option is wrong, or the backend has no such clients
      * @throws io.claviger.ClavigerException if the backend cannot be reached, or refuses the client
      */
-    public abstract RemoteAdmin openAdmin(Connection connection);
+    public abstract RemoteAdmin openAdmin(ConnectionSettings connection);
 
     /** Returns whether the backend has sessions. Only such a backend supports {@link #openAdmin}. */
     public abstract boolean hasSessions();
@@ -71,7 +71,7 @@ public abstract sealed class Backend permits ServerBackend, DatabaseBackend, Tab
     }
 
     /** Describes the pause after a failover; empty if there is none. <b>Blocks</b> for up to the connect timeout. */
-    public Optional<String> pause(Connection connection) {
+    public Optional<String> pause(ConnectionSettings connection) {
         return Optional.empty();
     }
 

@@ -22,7 +22,7 @@ public abstract class CliCommand implements Callable<Integer> {
 
     protected final CliContext context;
 
-    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
+    @SuppressWarnings("NullAway.Init") // CommandSpecFactory sets this field.
     protected CommandSpec spec;
 
     protected CliCommand(CliContext context) {
@@ -41,7 +41,7 @@ public abstract class CliCommand implements Callable<Integer> {
         } catch (Table.OutputClosedException e) {
             return 0;
         } catch (ClavigerException e) {
-            complain(TerminalText.of(e.getMessage() + context.hintForJob(e)));
+            printError(TerminalText.of(e.getMessage() + context.hintForJob(e)));
             return ExitCodes.NO_SERVER;
         }
     }
@@ -60,7 +60,7 @@ public abstract class CliCommand implements Callable<Integer> {
     }
 
     /** Prints the command's name and a line on standard error. */
-    protected final void complain(String line) {
+    protected final void printError(String line) {
         out().flush();
         err().println(name() + ": " + line);
         err().flush();

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * The environment in which a command runs. Tests provide their own.
  *
  * @param hostFolder the directory with the configuration of this host
- * @param opener opens clients
+ * @param clientFactory opens clients
  * @param signals registers a listener for signals
  * @param in standard input, for values that are bytes
  * @param out standard output, for values that are bytes
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public record CliContext(
         Map<String, String> environment,
         Path hostFolder,
-        Connection.Opener opener,
+        ConnectionSettings.ClientFactory clientFactory,
         Consumer<Consumer<Signals.Kind>> signals,
         InputStream in,
         OutputStream out) {
@@ -37,7 +37,7 @@ public record CliContext(
         // System.out hides write errors, such as a full disk.
         OutputStream out = new FileOutputStream(FileDescriptor.out);
         return new CliContext(
-                System.getenv(), Path.of("/etc/claviger"), new ClientOpener(), Signals::handle, System.in, out);
+                System.getenv(), Path.of("/etc/claviger"), new BackendClientFactory(), Signals::handle, System.in, out);
     }
 
     /** Returns the directory with the user's configuration; empty if the user has no home directory. */

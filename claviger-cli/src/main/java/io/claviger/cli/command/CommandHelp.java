@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The help of a command: examples, usage, options in groups, exit status. A group is a class of options with a
+ * Formats the help of a command: examples, usage, options in groups, exit status. A group is a class of options with a
  * {@link Heading}. The page of {@value #ALL} also has the rarely used groups and the description.
  */
 public final class CommandHelp extends Help {

@@ -25,7 +25,7 @@ public final class ConnectionOptions {
             name = "--url",
             label = "HOST[:PORT]",
             description = "the server (default localhost:7654), postgresql://USER@HOST/DATABASE, or dynamodb:TABLE")
-    String url = Connection.DEFAULT_URL;
+    String url = ConnectionSettings.DEFAULT_URL;
 
     @Option(name = "--password-file", label = "FILE", description = "a file with the password")
     Optional<Path> passwordFile = Optional.empty();
@@ -56,7 +56,7 @@ public final class ConnectionOptions {
     Optional<String> label = Optional.empty();
 
     /** The content of {@link #passwordFile}. A pipe can be read only once, but a command may connect several times. */
-    private Optional<String> passwordRead = Optional.empty();
+    private Optional<String> cachedPassword = Optional.empty();
 
     private @Nullable Backend backend;
 
@@ -74,10 +74,10 @@ public final class ConnectionOptions {
      * @throws BadOptionException if it is invalid, or the file cannot be read
      */
     synchronized Optional<String> secret() {
-        if (passwordRead.isEmpty()) {
-            passwordRead = passwordFile.map(ConnectionOptions::passwordOfFile);
+        if (cachedPassword.isEmpty()) {
+            cachedPassword = passwordFile.map(ConnectionOptions::passwordOfFile);
         }
-        return password.map(ConnectionOptions::password).or(() -> passwordRead);
+        return password.map(ConnectionOptions::password).or(() -> cachedPassword);
     }
 
     /** Returns whether the user has limited the time for connecting. */
@@ -85,7 +85,7 @@ public final class ConnectionOptions {
         return connectTimeout.isPresent();
     }
 
-    /** Returns whether an option asks for TLS. The URL can ask for it too. */
+    /** Returns whether an option enables TLS. The URL can enable it too. */
     boolean isTls() {
         return tls.orElse(tlsCa.isPresent() || tlsCert.isPresent());
     }

@@ -44,17 +44,17 @@ public final class DatabaseBackend extends Backend {
     }
 
     @Override
-    LockClient open(Connection connection, Consumer<String> refusals) {
+    LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         return config(connection).connect();
     }
 
     @Override
-    LockClient openReader(Connection connection) {
+    LockClient openReader(ConnectionSettings connection) {
         return config(connection).connectReader();
     }
 
     @Override
-    public RemoteAdmin openAdmin(Connection connection) {
+    public RemoteAdmin openAdmin(ConnectionSettings connection) {
         return config(connection).connectAdmin();
     }
 
@@ -96,7 +96,7 @@ public final class DatabaseBackend extends Backend {
     }
 
     @Override
-    public Optional<String> pause(Connection connection) {
+    public Optional<String> pause(ConnectionSettings connection) {
         try {
             // Only the attempt to open a session shows the pause.
             config(connection).connect().close();
@@ -122,7 +122,7 @@ public final class DatabaseBackend extends Backend {
         return parsed;
     }
 
-    private PostgresConfig config(Connection connection) {
+    private PostgresConfig config(ConnectionSettings connection) {
         ConnectionOptions options = connection.options();
         refuse("--tls-cert", options.tlsCert.isPresent(), "sslcert=FILE&sslkey=FILE");
         refuse("--tls-ca", options.tlsCa.isPresent(), "sslmode=verify-full&sslrootcert=FILE");
@@ -165,17 +165,17 @@ public final class DatabaseBackend extends Backend {
     }
 
     /** Returns the time to live of the session. The default stays within the default pause if the grace allows it. */
-    private static Duration sessionTtl(Connection connection, PostgresConfig config) {
+    private static Duration sessionTtl(ConnectionSettings connection, PostgresConfig config) {
         boolean isDefault =
                 connection.sessionTtl().isEmpty() && config.sessionTtl().equals(RemoteConfig.DEFAULT_SESSION_TTL);
         boolean fits = connection
                 .grace()
-                .filter(grace -> Connection.isEnoughSession(DEFAULT_PAUSE, grace))
+                .filter(grace -> ConnectionSettings.isEnoughSession(DEFAULT_PAUSE, grace))
                 .isPresent();
         return isDefault && fits ? DEFAULT_PAUSE : connection.sessionTtlOr(config.sessionTtl());
     }
 
-    /** The driver looks in the home directory of the account, but psql in {@code $HOME}. */
+    /** The driver searches in the home directory of the account, but psql in {@code $HOME}. */
     private static void findPgpassLikePsql() {
         String home = System.getenv("HOME");
         if (home != null && System.getenv("PGPASSFILE") == null && System.getProperty(PGPASS) == null) {

@@ -11,10 +11,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Opens clients of tables. {@link TableLibraryLoader} may define it in another class loader than the rest of its package, so it uses
+ * Opens clients of tables. {@link AwsSdkClassLoader} may define it in another class loader than the rest of its package, so it uses
  * only public members.
  */
-public final class DynamoLibrary implements TableLibrary {
+public final class DynamoLibrary implements DynamoClientProvider {
     /** Called by reflection. */
     public DynamoLibrary() {
         disableLogs();

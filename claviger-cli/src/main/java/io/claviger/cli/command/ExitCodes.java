@@ -9,7 +9,7 @@ public final class ExitCodes {
     /** A wrong command line, environment variable or configuration file. */
     public static final int USAGE = 2;
 
-    /** A run-once job has succeeded, but its record does not say so. It may run again. */
+    /** A run-once job has succeeded, but its record does not show it. It may run again. */
     public static final int NOT_RECORDED = 120;
 
     /** A run-once job has used all its attempts without a success. */

@@ -5,7 +5,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Base class of commands that only group other commands. Without a sub-command, they print their usage and fail. */
 public abstract class GroupCommand implements Callable<Integer> {
-    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
+    @SuppressWarnings("NullAway.Init") // CommandSpecFactory sets this field.
     private CommandSpec spec;
 
     @Override

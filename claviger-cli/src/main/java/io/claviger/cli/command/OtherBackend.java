@@ -8,7 +8,7 @@ import io.claviger.internal.Reasons;
 import io.claviger.internal.UrlFailure;
 import java.util.function.Consumer;
 
-/** A URL with any other scheme. It is a mistake, unless a provider on the class path has that scheme. */
+/** The backend of a URL with any other scheme. It is a mistake, unless a provider on the class path has that scheme. */
 final class OtherBackend extends Backend {
     private static final String DATABASE = "postgresql://USER@HOST/DATABASE";
 
@@ -22,7 +22,7 @@ final class OtherBackend extends Backend {
     }
 
     @Override
-    LockClient open(Connection connection, Consumer<String> refusals) {
+    LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         if (url().startsWith("local:")) {
             throw badUrl("is within this process, where no other program sees the lock");
         }
@@ -36,7 +36,7 @@ final class OtherBackend extends Backend {
     }
 
     @Override
-    public RemoteAdmin openAdmin(Connection connection) {
+    public RemoteAdmin openAdmin(ConnectionSettings connection) {
         throw notAServer("or " + DATABASE);
     }
 

@@ -22,12 +22,12 @@ public final class ServerBackend extends Backend {
     }
 
     @Override
-    LockClient open(Connection connection, Consumer<String> refusals) {
+    LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         return config(connection).toBuilder().onRefusal(refusals).build().connect();
     }
 
     @Override
-    public RemoteAdmin openAdmin(Connection connection) {
+    public RemoteAdmin openAdmin(ConnectionSettings connection) {
         RemoteConfig config = config(connection);
         try {
             return config.connectAdmin();
@@ -41,7 +41,7 @@ public final class ServerBackend extends Backend {
      *
      * @throws BadOptionException if an option is wrong
      */
-    public RemoteConfig config(Connection connection) {
+    public RemoteConfig config(ConnectionSettings connection) {
         ConnectionOptions options = connection.options();
         RemoteConfig config = parsed();
         RemoteConfig.Builder builder = config.toBuilder().program(connection.program());
@@ -76,13 +76,13 @@ public final class ServerBackend extends Backend {
         return parsed;
     }
 
-    private static RemoteConfig.TlsFiles tls(ConnectionOptions options, Optional<RemoteConfig.TlsFiles> ofUrl) {
+    private static RemoteConfig.TlsFiles tls(ConnectionOptions options, Optional<RemoteConfig.TlsFiles> tlsInUrl) {
         return new RemoteConfig.TlsFiles(
                 ConnectionOptions.readable("--tls-ca", options.tlsCa)
-                        .or(() -> ofUrl.flatMap(RemoteConfig.TlsFiles::ca)),
+                        .or(() -> tlsInUrl.flatMap(RemoteConfig.TlsFiles::ca)),
                 ConnectionOptions.readable("--tls-cert", options.tlsCert)
-                        .or(() -> ofUrl.flatMap(RemoteConfig.TlsFiles::certificate)),
+                        .or(() -> tlsInUrl.flatMap(RemoteConfig.TlsFiles::certificate)),
                 ConnectionOptions.readable("--tls-key", options.tlsKey)
-                        .or(() -> ofUrl.flatMap(RemoteConfig.TlsFiles::key)));
+                        .or(() -> tlsInUrl.flatMap(RemoteConfig.TlsFiles::key)));
     }
 }

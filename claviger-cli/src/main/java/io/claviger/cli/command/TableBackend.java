@@ -17,12 +17,13 @@ final class TableBackend extends Backend {
 
     /**
      * The shortest default lease of a command's locks. With the default grace, a command survives a table that does not
-     * answer for 10 s.
+     * respond for 10 s.
      */
     private static final Duration LEASE = Duration.ofSeconds(30);
 
     /**
-     * The default lease is this many times the grace. Then two renewals can fail before a command must be told to end.
+     * The default lease is this many times the grace. Then two renewals can fail before a command must be signalled to
+     * stop.
      */
     private static final int GRACES_PER_LEASE = 3;
 
@@ -38,7 +39,7 @@ final class TableBackend extends Backend {
     }
 
     @Override
-    public RemoteAdmin openAdmin(Connection connection) {
+    public RemoteAdmin openAdmin(ConnectionSettings connection) {
         throw badUrl("is a DynamoDB table, but " + connection.program() + " needs a server");
     }
 
@@ -48,9 +49,9 @@ final class TableBackend extends Backend {
     }
 
     @Override
-    LockClient open(Connection connection, Consumer<String> refusals) {
+    LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         refuseOptionsOfServers(connection);
-        TableLibrary tables = TableLibraryLoader.LIBRARY;
+        DynamoClientProvider tables = AwsSdkClassLoader.LIBRARY;
         Optional<Duration> inUrl;
         try {
             inUrl = tables.lease(url());
@@ -63,7 +64,7 @@ final class TableBackend extends Backend {
         return tables.connect(url(), connection.program(), options.label, options.connectTimeout, lease);
     }
 
-    private static void refuseOptionsOfServers(Connection connection) {
+    private static void refuseOptionsOfServers(ConnectionSettings connection) {
         ConnectionOptions options = connection.options();
         refuse("--tls", options.tls.isPresent());
         refuse("--tls-ca", options.tlsCa.isPresent());
@@ -85,16 +86,16 @@ final class TableBackend extends Backend {
      * Returns the lease of the locks. It must be longer than the grace, so that a command can end while the lock is
      * held. If neither an option nor the URL sets the lease, the default depends on the grace.
      */
-    private static Duration lease(Connection connection, Optional<Duration> inUrl) {
+    private static Duration lease(ConnectionSettings connection, Optional<Duration> inUrl) {
         Duration grace = connection.grace().orElse(Duration.ZERO);
-        Duration wished = grace.multipliedBy(GRACES_PER_LEASE);
+        Duration preferred = grace.multipliedBy(GRACES_PER_LEASE);
         Duration lease =
-                inUrl.orElse(Collections.max(List.of(LEASE, Collections.min(List.of(wished, LockOptions.MAX_LEASE)))));
-        if (!Connection.isEnoughLease(lease, grace)) {
+                inUrl.orElse(Collections.max(List.of(LEASE, Collections.min(List.of(preferred, LockOptions.MAX_LEASE)))));
+        if (!ConnectionSettings.isEnoughLease(lease, grace)) {
             throw new BadOptionException(
                     "--grace",
                     Durations.format(grace) + " is too long for the lease of " + Durations.format(lease)
-                            + GraceRules.LEASE);
+                            + GraceErrorMessages.LEASE);
         }
         return lease;
     }

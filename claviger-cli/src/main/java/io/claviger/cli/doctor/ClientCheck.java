@@ -8,7 +8,7 @@ import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.Backend;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.ServerBackend;
 import io.claviger.cli.options.BadOptionException;
@@ -43,10 +43,10 @@ final class ClientCheck {
 
     private final Findings findings;
     private final CliContext context;
-    private final Connection connection;
+    private final ConnectionSettings connection;
     private final Set<Integer> localPorts = new HashSet<>();
 
-    ClientCheck(Findings findings, CliContext context, Connection connection) {
+    ClientCheck(Findings findings, CliContext context, ConnectionSettings connection) {
         this.findings = findings;
         this.context = context;
         this.connection = connection;
@@ -113,7 +113,7 @@ final class ClientCheck {
             ServerStatus status = status(config, isNode);
             findings.ok("The server " + server + " responds. Version " + status.version() + ", up "
                     + LockWords.age(status.uptime()));
-            if (Connection.isThisHost(server.host())) {
+            if (ConnectionSettings.isThisHost(server.host())) {
                 status.fronts()
                         .forEach(front -> localPorts.add(
                                 ServerAddress.parse(front.address()).port()));
@@ -164,7 +164,7 @@ final class ClientCheck {
     /** Takes a lock, since a full server answers, but grants none. */
     private void takeLock(Optional<RemoteConfig> server) throws InterruptedException {
         long start = System.currentTimeMillis();
-        try (LockClient client = context.opener().open(connection)) {
+        try (LockClient client = context.clientFactory().open(connection)) {
             Optional<Lease> lease = client.lock(LOCK).acquire(LOCK_LIMIT);
             if (lease.isEmpty()) {
                 findings.fault("The lock " + LOCK + " was not granted in time. See: claviger why " + LOCK);

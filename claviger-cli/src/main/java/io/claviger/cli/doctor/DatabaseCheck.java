@@ -1,7 +1,7 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.ClavigerException;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteAdmin;
@@ -16,7 +16,7 @@ final class DatabaseCheck {
     private DatabaseCheck() {}
 
     /** Reports the findings, and returns whether the database has answered. */
-    static boolean answers(DatabaseBackend database, Connection connection, Findings findings) {
+    static boolean answers(DatabaseBackend database, ConnectionSettings connection, Findings findings) {
         try (RemoteAdmin admin = database.openAdmin(connection)) {
             ServerStatus status = admin.status();
             findings.ok("The database " + database.describe() + " responds. " + status.version() + ", up "

@@ -2,7 +2,7 @@ package io.claviger.cli.doctor;
 
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
@@ -83,7 +83,7 @@ public final class DoctorCommand extends CliCommand {
         checkPlaceholders(spec, findings);
         Set<Integer> usedPorts = new HashSet<>();
         try {
-            ClientCheck client = new ClientCheck(findings, context, Connection.of(connection, name()));
+            ClientCheck client = new ClientCheck(findings, context, ConnectionSettings.of(connection, name()));
             client.run();
             usedPorts.addAll(client.localPorts());
         } catch (BadOptionException wrong) {

@@ -72,7 +72,7 @@ final class KvGetCommand extends StoreCommand {
             if (SystemError.of(e) == SystemError.BROKEN_PIPE) {
                 throw new Table.OutputClosedException();
             }
-            complain("the value cannot be written to standard output: "
+            printError("the value cannot be written to standard output: "
                     + TerminalText.of(String.valueOf(e.getMessage())));
             return ExitCodes.NO_SERVER;
         }

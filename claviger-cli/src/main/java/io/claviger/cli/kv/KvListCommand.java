@@ -76,7 +76,7 @@ final class KvListCommand extends StoreCommand {
             table.add(out(), row(entry));
         }
         if (!table.finish(out())) {
-            complain("there is no record"
+            printError("there is no record"
                     + (prefix.isEmpty() ? "" : " whose key begins with " + LockWords.quoted(prefix)));
         }
         return 0;

@@ -5,10 +5,10 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
@@ -24,7 +24,7 @@ abstract class StoreCommand extends CliCommand {
     private final ConnectionOptions connection = new ConnectionOptions();
 
     @OptionGroup
-    final LiteralOption literal = new LiteralOption();
+    final LiteralNameOption literal = new LiteralNameOption();
 
     StoreCommand(CliContext context) {
         super(context);
@@ -50,20 +50,20 @@ abstract class StoreCommand extends CliCommand {
 
     @Override
     protected final int run() {
-        Connection place = Connection.of(connection, name());
+        ConnectionSettings place = ConnectionSettings.of(connection, name());
         Work work = work();
         try (LockClient client = onlyReads()
-                ? context.opener().openReader(place)
-                : context.opener().open(place)) {
+                ? context.clientFactory().openReader(place)
+                : context.clientFactory().open(place)) {
             return in(client, place, work);
         }
     }
 
-    private int in(LockClient client, Connection place, Work work) {
+    private int in(LockClient client, ConnectionSettings place, Work work) {
         try {
             return work.in(store(client, place));
         } catch (RejectedException e) {
-            complain(TerminalText.of(String.valueOf(e.getMessage())));
+            printError(TerminalText.of(String.valueOf(e.getMessage())));
             return ExitCodes.of(e);
         } catch (UnsupportedOperationException e) {
             throw place.backend().badUrl("does not support this: " + e.getMessage());
@@ -72,7 +72,7 @@ abstract class StoreCommand extends CliCommand {
         }
     }
 
-    private static KeyValueStore store(LockClient client, Connection place) {
+    private static KeyValueStore store(LockClient client, ConnectionSettings place) {
         try {
             return client.keyValues();
         } catch (UnsupportedOperationException e) {
@@ -90,13 +90,13 @@ abstract class StoreCommand extends CliCommand {
 
     /** Reports that there is no such record, and returns the exit status for it. */
     final int absent(String key) {
-        complain("there is no record " + LockWords.quoted(key));
+        printError("there is no record " + LockWords.quoted(key));
         return NOTHING;
     }
 
     /** Reports that the record was not changed because it has another version. Returns the exit status for it. */
     final int mismatch(KeyValueStore store, String key, long expected) {
-        complain(versionNow(store, key) + ", not " + expected + ". Nothing was changed");
+        printError(versionNow(store, key) + ", not " + expected + ". Nothing was changed");
         return NOTHING;
     }
 

@@ -1,7 +1,7 @@
 package io.claviger.cli.kv;
 
 import io.claviger.FencingToken;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
@@ -43,7 +43,7 @@ final class StoreConditions {
 
         /** @throws BadOptionException if the option is invalid */
         void check() {
-            grant.ifPresent(text -> LockNames.check(List.of(parts(text).group(1))));
+            grant.ifPresent(text -> LockNameValidator.check(List.of(parts(text).group(1))));
         }
 
         private static Matcher parts(String text) {

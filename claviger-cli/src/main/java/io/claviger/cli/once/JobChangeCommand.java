@@ -1,7 +1,7 @@
 package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.output.LockWords;
 import java.util.List;
@@ -22,7 +22,7 @@ abstract class JobChangeCommand extends RunsCommand {
 
     @Override
     protected final int run() {
-        LockNames.check(List.of(jobName));
+        LockNameValidator.check(List.of(jobName));
         return change(jobName);
     }
 

@@ -5,7 +5,7 @@ import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
@@ -60,11 +60,11 @@ final class Notifier {
     }
 
     private final Subscription subscription;
-    private final Connection connection;
+    private final ConnectionSettings connection;
     private final CliContext context;
     private final Consumer<String> say;
 
-    Notifier(Subscription subscription, Connection connection, CliContext context, Consumer<String> say) {
+    Notifier(Subscription subscription, ConnectionSettings connection, CliContext context, Consumer<String> say) {
         this.subscription = subscription;
         this.connection = connection;
         this.context = context;
@@ -73,7 +73,7 @@ final class Notifier {
 
     /** Returns the exit status. */
     int run(BiFunction<JobRuns, Instant, List<CheckedJob>> check) throws InterruptedException {
-        try (LockClient client = context.opener().open(connection)) {
+        try (LockClient client = context.clientFactory().open(connection)) {
             JobRuns runs = JobRuns.of(client);
             String name = subscription.lockPrefix() + subscription.id();
             Lease lease = client.lock(name)

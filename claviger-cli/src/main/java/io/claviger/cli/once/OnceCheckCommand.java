@@ -2,7 +2,7 @@ package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -74,7 +74,7 @@ final class OnceCheckCommand extends RunsCommand {
 
     @Override
     protected int run() throws InterruptedException {
-        names.forEach(name -> LockNames.check(List.of(name)));
+        names.forEach(name -> LockNameValidator.check(List.of(name)));
         if (prometheus && (format.json || notifying.command.isPresent())) {
             throw new BadOptionException(
                     "--prometheus", "cannot be combined with " + (format.json ? "--json" : ON_CHANGE));
@@ -96,7 +96,7 @@ final class OnceCheckCommand extends RunsCommand {
                 // The status must tell the result, even if nothing reads the lines.
             }
             if (jobs.isEmpty()) {
-                complain(Notifier.NO_JOB);
+                printError(Notifier.NO_JOB);
                 return NOTHING;
             }
             return jobs.stream().anyMatch(CheckedJob::needsAttention) ? NOTHING : 0;
@@ -113,7 +113,7 @@ final class OnceCheckCommand extends RunsCommand {
                 within,
                 format.json,
                 notifying.lockPrefix.orElse("once-check/"));
-        return new Notifier(subscription, connection(), context, this::complain).run(this::check);
+        return new Notifier(subscription, connection(), context, this::printError).run(this::check);
     }
 
     private List<CheckedJob> check(JobRuns runs, Instant now) {

@@ -65,7 +65,7 @@ final class OnceListCommand extends RunsCommand {
             Table table = new Table(COLUMNS, columns());
             found.forEach(run -> table.add(out(), row(run)));
             if (!table.finish(out())) {
-                complain("no run-once job has run"
+                printError("no run-once job has run"
                         + (prefix.isEmpty() ? "" : " whose name begins with " + LockWords.quoted(prefix)));
             }
             return 0;

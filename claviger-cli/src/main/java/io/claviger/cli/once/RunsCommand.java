@@ -4,10 +4,10 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.TerminalText;
@@ -25,7 +25,7 @@ abstract class RunsCommand extends CliCommand {
     private final ConnectionOptions connection = new ConnectionOptions();
 
     @OptionGroup
-    final LiteralOption literal = new LiteralOption();
+    final LiteralNameOption literal = new LiteralNameOption();
 
     RunsCommand(CliContext context) {
         super(context);
@@ -36,19 +36,19 @@ abstract class RunsCommand extends CliCommand {
         return true;
     }
 
-    final Connection connection() {
-        return Connection.of(connection, name());
+    final ConnectionSettings connection() {
+        return ConnectionSettings.of(connection, name());
     }
 
     /** Connects, and returns the exit status of the work. */
     final int withRuns(ToIntFunction<JobRuns> work) {
-        Connection place = connection();
-        Connection.Opener opener = context.opener();
+        ConnectionSettings place = connection();
+        ConnectionSettings.ClientFactory opener = context.clientFactory();
         try (LockClient client = onlyReads() ? opener.openReader(place) : opener.open(place)) {
             try {
                 return work.applyAsInt(JobRuns.of(client));
             } catch (RejectedException refused) {
-                complain(TerminalText.of(String.valueOf(refused.getMessage())));
+                printError(TerminalText.of(String.valueOf(refused.getMessage())));
                 return ExitCodes.of(refused);
             } catch (UnsupportedOperationException | IllegalArgumentException wrong) {
                 throw new BadOptionException(String.valueOf(wrong.getMessage()));
@@ -59,7 +59,7 @@ abstract class RunsCommand extends CliCommand {
     /** Reports that nothing was found under the names that the user has typed, and returns the exit status. */
     final int notFound(String message, String... typed) {
         Stream.of(typed).forEach(literal::check);
-        complain(message);
+        printError(message);
         return NOTHING;
     }
 

@@ -5,7 +5,7 @@ import io.claviger.MultiLease;
 import io.claviger.PoolLease;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.Argument;
@@ -53,9 +53,9 @@ public final class HoldCommand extends CliCommand {
     protected int run() throws InterruptedException {
         LockSelection selection = LockSelection.of(List.of(lock), locking);
         ItemList.checkVariable(locking, context.environment());
-        Connection connection = new Connection(
+        ConnectionSettings connection = new ConnectionSettings(
                 options, name(), locking.more.sessionTtl, locking.more.lease, Optional.of(Duration.ZERO));
-        try (Holder holder = new Holder(selection, connection, context, this::complain)) {
+        try (Holder holder = new Holder(selection, connection, context, this::printError)) {
             MultiLease leases = holder.acquire(MultiLease::isValid);
             holder.use(leases);
             Lease lease = leases.leases().get(0);
@@ -77,7 +77,7 @@ public final class HoldCommand extends CliCommand {
     private int hold(MultiLease leases, Holder holder) throws InterruptedException {
         HolderEvent event = holder.events().take();
         if (event instanceof HolderEvent.Lost loss) {
-            complain(Holder.lost(loss));
+            printError(Holder.lost(loss));
             holder.giveBackLost(leases);
             return ExitCodes.LOST;
         }

@@ -9,7 +9,7 @@ import io.claviger.MultiLock;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.Terminal;
@@ -57,7 +57,7 @@ final class Holder implements AutoCloseable {
     private static final int MAX_REQUESTS = 3;
 
     private final LockSelection selection;
-    private final Connection connection;
+    private final ConnectionSettings connection;
     private final CliContext context;
     private final Consumer<String> say;
     private final BlockingQueue<HolderEvent> events = new LinkedBlockingQueue<>();
@@ -73,7 +73,7 @@ final class Holder implements AutoCloseable {
     private boolean unreachable;
 
     /** @param say prints a line for the user */
-    Holder(LockSelection selection, Connection connection, CliContext context, Consumer<String> say) {
+    Holder(LockSelection selection, ConnectionSettings connection, CliContext context, Consumer<String> say) {
         this.selection = selection;
         this.connection = connection;
         this.context = context;
@@ -209,11 +209,11 @@ final class Holder implements AutoCloseable {
         if (granted.isEmpty()) {
             if (selection.skips()) {
                 if (Terminal.isWatched()) {
-                    say.accept("skipped: " + NotGranted.line(selection, connection, context.opener(), client()));
+                    say.accept("skipped: " + NotGranted.line(selection, connection, context.clientFactory(), client()));
                 }
                 throw new EndedException(0);
             }
-            say.accept(NotGranted.line(selection, connection, context.opener(), client()));
+            say.accept(NotGranted.line(selection, connection, context.clientFactory(), client()));
             throw new EndedException(ExitCodes.NOT_GRANTED);
         }
         return granted;
@@ -225,7 +225,7 @@ final class Holder implements AutoCloseable {
         if (asked == null || Terminal.size(context.environment()).isEmpty()) {
             return;
         }
-        String line = NotGranted.waiting(selection, connection, context.opener(), asked);
+        String line = NotGranted.waiting(selection, connection, context.clientFactory(), asked);
         if (events.isEmpty()) {
             // Otherwise the lock has been granted during the look, and the line names this process as its holder.
             say.accept(line);
@@ -280,7 +280,7 @@ final class Holder implements AutoCloseable {
         Duration pause = Duration.ZERO;
         while (true) {
             try {
-                return new Opened(context.opener().open(connection, this::refused), pause);
+                return new Opened(context.clientFactory().open(connection, this::refused), pause);
             } catch (UnavailableException failed) {
                 Duration waited = Duration.ofNanos(System.nanoTime() - start);
                 if (ConnectFailure.of(failed) != ConnectFailure.PAUSED

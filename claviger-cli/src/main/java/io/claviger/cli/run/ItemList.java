@@ -1,7 +1,7 @@
 package io.claviger.cli.run;
 
 import io.claviger.Pool;
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockWords;
 import java.util.List;
@@ -34,7 +34,7 @@ final class ItemList {
      * @param names the names on the command line
      * @throws BadOptionException if the list is invalid, or was probably not meant so
      */
-    static List<String> parse(String text, List<String> names, LiteralOption literal) {
+    static List<String> parse(String text, List<String> names, LiteralNameOption literal) {
         if (names.size() > 1) {
             throw new BadOptionException(
                     OPTION,

@@ -4,7 +4,7 @@ import io.claviger.DistributedLock;
 import io.claviger.LockClient;
 import io.claviger.LockOptions;
 import io.claviger.MultiLock;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Durations;
@@ -57,7 +57,7 @@ public record LockSelection(
 
     /** @throws BadOptionException if a name is invalid, or looks like a mistake */
     static void checkNames(List<String> names, LockingOptions options) {
-        LockNames.check(names);
+        LockNameValidator.check(names);
         for (String name : names) {
             options.literal.check(name);
         }

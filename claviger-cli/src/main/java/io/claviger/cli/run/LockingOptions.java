@@ -1,7 +1,7 @@
 package io.claviger.cli.run;
 
 import io.claviger.cli.command.CommandHelp;
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Heading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -20,7 +20,7 @@ final class LockingOptions {
     final More more = new More();
 
     @OptionGroup
-    final LiteralOption literal = new LiteralOption();
+    final LiteralNameOption literal = new LiteralNameOption();
 
     LockingOptions() {
         this(new Waiting());

@@ -1,7 +1,7 @@
 package io.claviger.cli.run;
 
 import io.claviger.LockClient;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -31,7 +31,7 @@ final class NotGranted {
      *
      * @param client the client whose request was not granted
      */
-    static String line(LockSelection selection, Connection connection, Connection.Opener opener, LockClient client) {
+    static String line(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory opener, LockClient client) {
         Duration limit = selection.waitLimit().orElse(Duration.ZERO);
         String taken = selection.waitsUntilNextRun()
                 ? "still taken at its next scheduled time"
@@ -44,7 +44,7 @@ final class NotGranted {
     }
 
     /** Returns the message for a user at a terminal while the request waits. <b>Blocks</b> for 5 s at most. */
-    static String waiting(LockSelection selection, Connection connection, Connection.Opener opener, LockClient client) {
+    static String waiting(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory opener, LockClient client) {
         return holder(selection, connection, opener, client)
                 .map(holder -> TerminalText.of(holder.name()) + " is taken: " + holder.words() + ". Waiting")
                 .orElseGet(() -> "waiting for " + selection.quoted());
@@ -54,13 +54,13 @@ final class NotGranted {
     private record Taken(String name, String words) {}
 
     private static Optional<Taken> holder(
-            LockSelection selection, Connection connection, Connection.Opener opener, LockClient client) {
+            LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory opener, LockClient client) {
         // A semaphore with holders may still have free permits. So with several semaphores, the holders do not show
         // which of them is taken.
         List<String> names = selection.isPlain() || selection.names().size() == 1 ? selection.names() : List.of();
         CompletableFuture<Optional<Taken>> look = CompletableFuture.supplyAsync(() -> names.stream()
                 .flatMap(name -> opener
-                        .look(connection, name)
+                        .inspectLock(connection, name)
                         .map(NotGranted::words)
                         .orElseGet(() -> words(client.holdersAsync(name).join()))
                         .map(words -> new Taken(name, words))

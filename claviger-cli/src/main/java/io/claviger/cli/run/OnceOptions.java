@@ -1,6 +1,6 @@
 package io.claviger.cli.run;
 
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Converters;
@@ -144,7 +144,7 @@ final class OnceOptions {
     }
 
     /** A mistaken key would silently run the job again, or never again. */
-    private static void checkKey(String text, LiteralOption literal) {
+    private static void checkKey(String text, LiteralNameOption literal) {
         if (text.isBlank()) {
             return;
         }

@@ -5,10 +5,10 @@ import io.claviger.LockClient;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
-import io.claviger.cli.command.GraceRules;
+import io.claviger.cli.command.GraceErrorMessages;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -90,9 +90,9 @@ public final class RunCommand extends CliCommand {
     protected int run() throws InterruptedException {
         List<String> command = command();
         List<String> names = names(command);
-        Optional<StartedJob> job = once.plan(names, locking, context.environment(), this::complain)
+        Optional<StartedJob> job = once.plan(names, locking, context.environment(), this::printError)
                 .map(plan -> new StartedJob(
-                        plan, locking.waiting.isLimited() || options.hasConnectTimeout(), this::complain));
+                        plan, locking.waiting.isLimited() || options.hasConnectTimeout(), this::printError));
         try {
             return run(command, names, job);
         } catch (BadOptionException wrong) {
@@ -105,7 +105,7 @@ public final class RunCommand extends CliCommand {
             throw wrong;
         } catch (CannotRunException e) {
             if (!e.isOfSignal()) {
-                complain(String.valueOf(e.getMessage()));
+                printError(String.valueOf(e.getMessage()));
             }
             job.filter(started -> e.isOfCommand())
                     .ifPresent(started -> recordFailure(started, String.valueOf(e.getMessage()), e.status()));
@@ -125,14 +125,14 @@ public final class RunCommand extends CliCommand {
         LockSelection locks = LockSelection.of(names, locking);
         LockSelection selection = job.map(started -> locks.forJob(started, locking.waiting.isLimited()))
                 .orElse(locks);
-        Connection connection = connection(command.get(0));
-        try (Holder holder = new Holder(selection, connection, context, this::complain)) {
+        ConnectionSettings connection = connection(command.get(0));
+        try (Holder holder = new Holder(selection, connection, context, this::printError)) {
             LockedCommand.require(
                     command.get(0), Optional.ofNullable(context.environment().get("PATH")));
             // Without the option, the command inherits the variable, if it is set.
             Optional<String> url = Optional.of(connection.backend().url())
                     .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
-            Attempts attempts = job.<Attempts>map(started -> new RecordedAttempts(started, holder, url, this::complain))
+            Attempts attempts = job.<Attempts>map(started -> new RecordedAttempts(started, holder, url, this::printError))
                     .orElse(Attempts.UNCOUNTED);
             Holder.Check lasts = granted -> new ValidityWatch(granted, grace).leavesTime();
             MultiLease leases = holder.acquire(granted -> lasts.isEnough(granted) && attempts.begin(granted, lasts));
@@ -146,33 +146,33 @@ public final class RunCommand extends CliCommand {
     private void recordFailure(StartedJob job, String why, int status) {
         try {
             LockSelection.checkNames(List.of(job.plan().name()), locking);
-            try (LockClient client = context.opener().open(Connection.of(options, name()))) {
+            try (LockClient client = context.clientFactory().open(ConnectionSettings.of(options, name()))) {
                 job.failed(client, why, status);
             }
         } catch (BadOptionException | IllegalArgumentException | UnsupportedOperationException unusable) {
             // The name or the backend is wrong itself, so there is no place for a record.
         } catch (ClavigerException failed) {
-            complain("WARNING: the check does not know this failure: "
+            printError("WARNING: the check does not know this failure: "
                     + TerminalText.of(String.valueOf(failed.getMessage())));
         }
     }
 
     /** @param command the program to run; other users see it as the holder of the lock */
-    private Connection connection(String command) {
+    private ConnectionSettings connection(String command) {
         Optional<Duration> lease = locking.more.lease;
         Optional<Duration> ttl = locking.more.sessionTtl;
-        Connection connection = new Connection(
+        ConnectionSettings connection = new ConnectionSettings(
                 options,
                 name() + " " + command.substring(command.lastIndexOf('/') + 1),
                 ttl,
                 lease,
                 Optional.of(grace));
-        if (lease.isPresent() && !Connection.isEnoughLease(lease.get(), grace)) {
-            throw new BadOptionException("--lease", tooShort(lease.get()) + GraceRules.LEASE);
+        if (lease.isPresent() && !ConnectionSettings.isEnoughLease(lease.get(), grace)) {
+            throw new BadOptionException("--lease", tooShort(lease.get()) + GraceErrorMessages.LEASE);
         }
         // A table refuses --session-ttl, whatever its value.
-        if (ttl.isPresent() && connection.backend().hasSessions() && !Connection.isEnoughSession(ttl.get(), grace)) {
-            throw new BadOptionException("--session-ttl", tooShort(ttl.get()) + GraceRules.SESSION);
+        if (ttl.isPresent() && connection.backend().hasSessions() && !ConnectionSettings.isEnoughSession(ttl.get(), grace)) {
+            throw new BadOptionException("--session-ttl", tooShort(ttl.get()) + GraceErrorMessages.SESSION);
         }
         return connection;
     }
@@ -199,7 +199,7 @@ public final class RunCommand extends CliCommand {
         ValidityWatch validity = new ValidityWatch(leases, grace);
         Optional<HolderEvent.Lost> loss = validity.loss();
         if (loss.isPresent()) {
-            complain(Holder.lost(loss.get()) + " before the command started");
+            printError(Holder.lost(loss.get()) + " before the command started");
             attempts.notStarted();
             return ExitCodes.LOST;
         }
@@ -222,7 +222,7 @@ public final class RunCommand extends CliCommand {
         }
         holder.use(leases);
         CommandSupervisor supervisor = new CommandSupervisor(
-                started, selection.quoted(), validity, grace, atMost, this::complain, holder.events());
+                started, selection.quoted(), validity, grace, atMost, this::printError, holder.events());
         int status = supervisor.await();
         if (supervisor.isLost()) {
             holder.giveBackLost(leases);

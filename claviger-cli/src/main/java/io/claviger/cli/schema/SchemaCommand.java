@@ -78,7 +78,7 @@ public final class SchemaCommand extends CliCommand {
             context.out().flush();
             return 0;
         } catch (IOException failed) {
-            complain("cannot write the SQL: " + problem(failed));
+            printError("cannot write the SQL: " + problem(failed));
             return NOTHING;
         }
     }

@@ -35,7 +35,7 @@ abstract class DataCommand extends CliCommand {
         try {
             return run(file, DataDirectory.of(spec, context.environment()));
         } catch (IOException failed) {
-            complain(TerminalText.of(describe(failed)));
+            printError(TerminalText.of(describe(failed)));
             return NOTHING;
         }
     }

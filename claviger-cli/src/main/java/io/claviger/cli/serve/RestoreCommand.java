@@ -44,7 +44,7 @@ public final class RestoreCommand extends DataCommand {
         FileLog.requireUnused(directory);
         Duration wait = now ? Duration.ZERO : longest(NEWER_SESSIONS, backup.longestLease());
         if (!wait.isZero()) {
-            complain("waiting " + LockWords.age(wait)
+            printError("waiting " + LockWords.age(wait)
                     + ", because a client of the old server may still hold a lock. --now skips this");
             Thread.sleep(wait.toMillis());
         }

@@ -95,14 +95,14 @@ public final class ServeCommand extends CliCommand {
         try {
             checkBeyondLoopback(settings);
         } catch (UnknownHostException e) {
-            complain("cannot listen on " + TerminalText.of(ports.host) + ": unknown host");
+            printError("cannot listen on " + TerminalText.of(ports.host) + ": unknown host");
             return CANNOT_START;
         }
         try {
             ServerProcess.run(config, server -> announce(server, dataDirectory()), signal -> 0);
             return 0;
         } catch (ServerStartException e) {
-            complain(e.getMessage() + hint(e));
+            printError(e.getMessage() + hint(e));
             return e.reason() == ServerStartException.Reason.BAD_FILE ? ExitCodes.USAGE : CANNOT_START;
         }
     }
@@ -216,7 +216,7 @@ public final class ServeCommand extends CliCommand {
         }
         InetAddress[] addresses = InetAddress.getAllByName(ports.host);
         if (!settings.trustedProxies().isEmpty() && !settings.authenticates()) {
-            complain(
+            printError(
                     "WARNING: with --trusted-proxy and no password, every client of the proxy may revoke any lock, and so"
                             + " may web pages through DNS rebinding. Add --password-file or --access-file");
         }
@@ -228,6 +228,6 @@ public final class ServeCommand extends CliCommand {
         if (!security.insecure) {
             throw new BadOptionException("--listen", "'" + ports.host + "' " + problem + ". Add " + REMEDY);
         }
-        complain("WARNING: " + TerminalText.of(ports.host) + " " + problem + " (--insecure)");
+        printError("WARNING: " + TerminalText.of(ports.host) + " " + problem + " (--insecure)");
     }
 }

@@ -30,7 +30,7 @@ abstract class TableAction extends CliCommand {
     /** Connects to the DynamoDB that the options name. <b>Blocks</b> for some seconds at most. */
     final DynamoTables tables() {
         DynamoTables.Builder builder =
-                DynamoTables.builder().warnings(line -> complain("WARNING: " + TerminalText.of(line)));
+                DynamoTables.builder().warnings(line -> printError("WARNING: " + TerminalText.of(line)));
         service.region.ifPresent(region -> region(builder, region));
         service.endpointUrl.ifPresent(url -> endpoint(builder, url));
         DynamoLibrary.disableLogs();

@@ -60,7 +60,7 @@ final class TableCreateCommand extends TableAction {
         try (DynamoTables tables = tables()) {
             TableCreation outcome = tables.create(table, options);
             if (outcome instanceof TableCreation.Unfit unfit) {
-                complain(TerminalText.of(unfit.reason()));
+                printError(TerminalText.of(unfit.reason()));
                 return NOTHING;
             }
             Optional<ClavigerException> noRecovery = recovery ? enableRecovery(tables) : Optional.empty();
@@ -77,12 +77,12 @@ final class TableCreateCommand extends TableAction {
                 tell(((TableCreation.Created) outcome).shortcomings());
             }
             if (noRecovery.isPresent()) {
-                complain(TerminalText.of(noRecovery.get().getMessage()
+                printError(TerminalText.of(noRecovery.get().getMessage()
                         + ". The table can be used. Run the command again to switch recovery on"));
                 return noRecovery.get() instanceof RejectedException ? NOTHING : ExitCodes.NO_SERVER;
             }
             if (recovery) {
-                complain("point-in-time recovery is on. " + DynamoTables.AFTER_A_RESTORE);
+                printError("point-in-time recovery is on. " + DynamoTables.AFTER_A_RESTORE);
             }
             return lacksProtection(tables, outcome) ? NOTHING : 0;
         }
@@ -114,6 +114,6 @@ final class TableCreateCommand extends TableAction {
 
     private void tell(List<String> shortcomings) {
         out().flush();
-        shortcomings.forEach(line -> complain("WARNING: " + TerminalText.of(line)));
+        shortcomings.forEach(line -> printError("WARNING: " + TerminalText.of(line)));
     }
 }

@@ -47,16 +47,16 @@ final class TableDeleteCommand extends TableAction {
         try (DynamoTables tables = tables()) {
             Optional<TableEntry> table = tables.find(name);
             if (table.isEmpty()) {
-                complain("there is no table '" + name + "'");
+                printError("there is no table '" + name + "'");
                 return NOTHING;
             }
             Optional<String> refusal = refusal(table.get(), any);
             if (refusal.isPresent()) {
-                complain(refusal.get());
+                printError(refusal.get());
                 return NOTHING;
             }
             if (!yes && !agrees()) {
-                complain("the table '" + name + "' was not deleted");
+                printError("the table '" + name + "' was not deleted");
                 return NOTHING;
             }
             tables.delete(name);

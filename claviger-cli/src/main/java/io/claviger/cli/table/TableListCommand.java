@@ -66,7 +66,7 @@ final class TableListCommand extends TableAction {
                 Table table = new Table(COLUMNS, columns());
                 list(tables, entry -> table.add(out(), row(entry)), leftOut);
                 if (!table.finish(out())) {
-                    complain("there is no table" + (all ? "" : " with a tag of Claviger or lynk"));
+                    printError("there is no table" + (all ? "" : " with a tag of Claviger or lynk"));
                 }
             }
         }
@@ -87,10 +87,10 @@ final class TableListCommand extends TableAction {
     private void tell(LeftOut leftOut) {
         out().flush();
         if (leftOut.unread > 0) {
-            complain(LockWords.counted(leftOut.unread, "table")
+            printError(LockWords.counted(leftOut.unread, "table")
                     + " not shown, because the tags cannot be read. --all lists all tables");
         } else if (leftOut.untagged > 0) {
-            complain(LockWords.counted(leftOut.untagged, "table") + " without a tag not shown. --all lists all tables");
+            printError(LockWords.counted(leftOut.untagged, "table") + " without a tag not shown. --all lists all tables");
         }
     }
 

@@ -9,11 +9,11 @@ import io.claviger.Watch;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
-import io.claviger.cli.command.LiteralOption;
-import io.claviger.cli.command.LockNames;
+import io.claviger.cli.command.LiteralNameOption;
+import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.kv.StoreArguments;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
@@ -93,7 +93,7 @@ public final class WatchCommand extends CliCommand {
     private final ConnectionOptions connection = new ConnectionOptions();
 
     @OptionGroup
-    private final LiteralOption literal = new LiteralOption();
+    private final LiteralNameOption literal = new LiteralNameOption();
 
     @Argument(label = "NAME", optional = true)
     private @Nullable String name;
@@ -113,12 +113,12 @@ public final class WatchCommand extends CliCommand {
     @Override
     protected int run() throws InterruptedException {
         String subject = subject();
-        Connection place = Connection.of(connection, name());
-        try (LockClient client = context.opener().openReader(place)) {
+        ConnectionSettings place = ConnectionSettings.of(connection, name());
+        try (LockClient client = context.clientFactory().openReader(place)) {
             return follow(client, place, subject);
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof RejectedException refusal) {
-                complain(TerminalText.of(String.valueOf(refusal.getMessage())));
+                printError(TerminalText.of(String.valueOf(refusal.getMessage())));
                 return ExitCodes.of(refusal);
             } else if (failed.getCause() instanceof UnsupportedOperationException
                     || failed.getCause() instanceof IllegalArgumentException) {
@@ -130,11 +130,11 @@ public final class WatchCommand extends CliCommand {
     }
 
     @SuppressWarnings("try") // The warnings and the reader only need to be closed.
-    private int follow(LockClient client, Connection place, String subject)
+    private int follow(LockClient client, ConnectionSettings place, String subject)
             throws InterruptedException, ExecutionException {
         Optional<String> prefix = Optional.ofNullable(place.backend().isTable() ? null : asked.prefix);
         Optional<UntilFree> until = Optional.ofNullable(asked.until).map(free -> new UntilFree(client, prefix));
-        try (WatchWarnings warnings = WatchWarnings.to(line -> complain(TerminalText.of(line)));
+        try (WatchWarnings warnings = WatchWarnings.to(line -> printError(TerminalText.of(line)));
                 Watch watch =
                         asked.records ? watchRecords(client, place, subject) : watchLocks(client, subject, until)) {
             started.complete(watch);
@@ -166,7 +166,7 @@ public final class WatchCommand extends CliCommand {
             return asked.prefix == null ? StoreArguments.key(subject) : StoreArguments.prefix(subject);
         }
         if (asked.prefix == null || !subject.isEmpty()) {
-            LockNames.check(List.of(subject));
+            LockNameValidator.check(List.of(subject));
         }
         return subject;
     }
@@ -187,7 +187,7 @@ public final class WatchCommand extends CliCommand {
         return asked.prefix == null ? client.watch(subject, listener) : client.watchPrefix(subject, listener);
     }
 
-    private Watch watchRecords(LockClient client, Connection place, String subject) {
+    private Watch watchRecords(LockClient client, ConnectionSettings place, String subject) {
         if (!client.capabilities().contains(Capability.KEY_VALUE)) {
             throw place.backend().noRecords();
         }
@@ -228,7 +228,7 @@ public final class WatchCommand extends CliCommand {
         boolean wasPartial = isPartial;
         isPartial = started.join().isPartial();
         if (isPartial && !wasPartial) {
-            complain("the roles of this identity cover only a part of the prefix. Other names are not shown");
+            printError("the roles of this identity cover only a part of the prefix. Other names are not shown");
         }
         lines.forEach(out()::println);
         hasBegun = true;
@@ -244,7 +244,7 @@ public final class WatchCommand extends CliCommand {
         }
     }
 
-    private int await(Connection place, Watch watch, Optional<UntilFree> until)
+    private int await(ConnectionSettings place, Watch watch, Optional<UntilFree> until)
             throws InterruptedException, ExecutionException {
         long startNanos = System.nanoTime();
         while (!isDoneWithin(status, LOOK_EVERY)) {
@@ -256,7 +256,7 @@ public final class WatchCommand extends CliCommand {
                 status.complete(0);
             } else if (late.isPresent() && isCurrent) {
                 if (status.complete(until.isEmpty() ? 0 : NOTHING) && until.isPresent()) {
-                    complain("not free after " + Durations.format(asked.limit.orElseThrow()));
+                    printError("not free after " + Durations.format(asked.limit.orElseThrow()));
                 }
             } else if (late.isPresent() && late.get().compareTo(hasBegun ? RECOVERY_TIME : SNAPSHOT_TIME) > 0) {
                 throw new UnavailableException((hasBegun

@@ -27,9 +27,9 @@ class BackendTest {
     void allConnectionsOfACommandHaveTheBackendOfItsUrl(String typed, String type, String url) {
         ConnectionOptions options = new ConnectionOptions();
         options.url = typed;
-        Backend backend = Connection.of(options, "claviger ls").backend();
+        Backend backend = ConnectionSettings.of(options, "claviger ls").backend();
         assertThat(backend.getClass().getSimpleName()).isEqualTo(type);
         assertThat(backend.url()).isEqualTo(url);
-        assertThat(Connection.of(options, "claviger ls").backend()).isSameAs(backend);
+        assertThat(ConnectionSettings.of(options, "claviger ls").backend()).isSameAs(backend);
     }
 }

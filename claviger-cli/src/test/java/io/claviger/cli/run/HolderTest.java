@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.claviger.LockClient;
 import io.claviger.MultiLease;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.Converters;
 import io.claviger.cli.options.Declarations;
@@ -44,7 +44,7 @@ class HolderTest {
         Converters.register(line);
         line.parseArgs(options);
         locking.waiting.atLeast = Optional.of(Duration.ofHours(1));
-        Connection connection = Connection.of(new ConnectionOptions(), "claviger hold");
+        ConnectionSettings connection = ConnectionSettings.of(new ConnectionOptions(), "claviger hold");
         return new Holder(LockSelection.of(List.of("n"), locking), connection, context, said::add);
     }
 

@@ -3,7 +3,7 @@ package io.claviger.cli.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.claviger.cli.command.LiteralOption;
+import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +36,6 @@ class ItemListTest {
     }
 
     private static List<String> parse(String text) {
-        return ItemList.parse(text, List.of("gpus"), new LiteralOption());
+        return ItemList.parse(text, List.of("gpus"), new LiteralNameOption());
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.Lease;
 import io.claviger.LockClient;
 import io.claviger.cli.FakeLocks;
-import io.claviger.cli.command.Connection;
+import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the message about locks that were not granted. */
 class NotGrantedTest {
-    private static final Connection.Opener NO_SERVER = connection -> {
+    private static final ConnectionSettings.ClientFactory NO_SERVER = connection -> {
         throw new AssertionError("nobody opens a client");
     };
 
@@ -23,7 +23,7 @@ class NotGrantedTest {
         LockingOptions locking = new LockingOptions();
         locking.waiting.limit = wait;
         locking.waiting.noWait = wait.isEmpty();
-        Connection connection = Connection.of(new ConnectionOptions(), "claviger run");
+        ConnectionSettings connection = ConnectionSettings.of(new ConnectionOptions(), "claviger run");
         return NotGranted.line(LockSelection.of(List.of(names), locking), connection, NO_SERVER, client);
     }
 

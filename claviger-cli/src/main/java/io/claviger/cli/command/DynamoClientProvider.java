@@ -4,8 +4,11 @@ import io.claviger.LockClient;
 import java.time.Duration;
 import java.util.Optional;
 
-/** What {@link TableBackend} needs of {@code claviger-dynamodb}, which may be in another class loader. */
-public interface TableLibrary {
+/**
+ * Opens DynamoDB clients for {@link TableBackend}, through {@code claviger-dynamodb}, which may be in another class
+ * loader.
+ */
+public interface DynamoClientProvider {
     /**
      * Returns the lease of a URL; empty if it is the default.
      *
@@ -13,7 +16,10 @@ public interface TableLibrary {
      */
     Optional<Duration> lease(String url);
 
-    /** Opens a client for a valid URL, whose options count where an argument is empty. <b>Blocks</b> until the table answers. */
+    /**
+     * Opens a client for a valid URL, whose options apply where an argument is empty. <b>Blocks</b> until the table
+     * responds.
+     */
     LockClient connect(
             String url,
             String program,

@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * How a command reaches its locks, and how long they may outlive it.
+ * The settings with which a command connects to its backend, and how long its locks may outlive the command.
  *
  * @param program the name of this command; other users see it as the holder of the lock
  * @param sessionTtl zero = the session is bound to the connection; empty = a default, see {@link #defaultSessionTtl}
  * @param lease the lease of the locks; empty = the default of the server or the table
  * @param grace the time that a command under the lock gets to end; empty for commands that hold no lock
  */
-public record Connection(
+public record ConnectionSettings(
         ConnectionOptions options,
         String program,
         Optional<Duration> sessionTtl,
@@ -29,53 +29,53 @@ public record Connection(
         Optional<Duration> grace) {
     static final String DEFAULT_URL = "claviger://localhost:7654";
 
-    private static final Duration LONGEST_SESSION = Duration.ofMinutes(10);
+    private static final Duration MAX_SESSION_TTL = Duration.ofMinutes(10);
 
     /** The lower limit of {@link #defaultSessionTtl}. */
-    private static final Duration SHORTEST_TTL = Duration.ofSeconds(30);
+    private static final Duration MIN_TTL = Duration.ofSeconds(30);
 
     /** The part of {@link #defaultSessionTtl} that does not depend on the grace. It is enough for a stall of 10 s. */
     private static final Duration TTL_WITHOUT_GRACE = Duration.ofSeconds(20);
 
     /** @throws BadOptionException if two options contradict each other */
-    public Connection {
+    public ConnectionSettings {
         options.check();
     }
 
     /** Opens clients. Tests use their own implementation. */
-    public interface Opener {
+    public interface ClientFactory {
         /**
          * Opens a client. <b>Blocks</b> until the client is connected.
          *
          * @throws BadOptionException if an option is wrong
          * @throws io.claviger.ClavigerException if the server cannot be reached, or refuses the client
          */
-        LockClient open(Connection connection);
+        LockClient open(ConnectionSettings connection);
 
-        /** Opens a client that tells {@code refusals} why a server refuses to continue its session. */
-        default LockClient open(Connection connection, Consumer<String> refusals) {
+        /** Opens a client that reports to {@code refusals} why a server refuses to continue its session. */
+        default LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
             return open(connection);
         }
 
         /** Opens a client for a command that only reads. It also works while a database pauses after a failover. */
-        default LockClient openReader(Connection connection) {
+        default LockClient openReader(ConnectionSettings connection) {
             return open(connection);
         }
 
         /**
-         * Asks a server or a database for the state of a lock. <b>Blocks</b> until the server answers.
+         * Queries a server or a database for the state of a lock. <b>Blocks</b> until the server responds.
          *
          * @return empty if the lock is free, or if the locks are in a table
-         * @throws io.claviger.ClavigerException if the server does not answer, or refuses the request
+         * @throws io.claviger.ClavigerException if the server does not respond, or refuses the request
          */
-        default Optional<RemoteAdmin.Report> look(Connection connection, String name) {
+        default Optional<RemoteAdmin.Report> inspectLock(ConnectionSettings connection, String name) {
             return Optional.empty();
         }
     }
 
     /** Returns the connection of a command that holds no locks. */
-    public static Connection of(ConnectionOptions options, String program) {
-        return new Connection(options, program, Optional.empty(), Optional.empty(), Optional.empty());
+    public static ConnectionSettings of(ConnectionOptions options, String program) {
+        return new ConnectionSettings(options, program, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     /** Returns the backend that {@code --url} names. */
@@ -94,21 +94,21 @@ public record Connection(
     }
 
     /** Returns the time to live of the session: that of the option, that of the URL, or a default that fits the grace. */
-    Duration sessionTtlOr(Duration ofUrl) {
+    Duration sessionTtlOr(Duration ttlInUrl) {
         if (sessionTtl.isPresent()) {
             return sessionTtl.get();
         }
-        Duration ttl = ofUrl;
+        Duration ttl = ttlInUrl;
         if (ttl.equals(RemoteConfig.DEFAULT_SESSION_TTL)) {
             ttl = defaultSessionTtl().orElse(ttl);
-            ttl = ttl.compareTo(LONGEST_SESSION) < 0 ? ttl : LONGEST_SESSION;
+            ttl = ttl.compareTo(MAX_SESSION_TTL) < 0 ? ttl : MAX_SESSION_TTL;
         }
         Duration toEnd = grace.orElse(Duration.ZERO);
         if (!isEnoughSession(ttl, toEnd)) {
             throw new BadOptionException(
                     "--grace",
                     Durations.format(toEnd) + " is more than half of the session's time to live, "
-                            + Durations.format(ttl) + GraceRules.SESSION);
+                            + Durations.format(ttl) + GraceErrorMessages.SESSION);
         }
         return ttl;
     }
@@ -122,7 +122,7 @@ public record Connection(
      */
     private Optional<Duration> defaultSessionTtl() {
         return grace.map(time -> TTL_WITHOUT_GRACE.plus(time).plus(time))
-                .map(ttl -> ttl.compareTo(SHORTEST_TTL) < 0 ? SHORTEST_TTL : ttl);
+                .map(ttl -> ttl.compareTo(MIN_TTL) < 0 ? MIN_TTL : ttl);
     }
 
     /** Returns whether a session of this length leaves a command the time to end. Zero stands for no limit. */
@@ -130,7 +130,7 @@ public record Connection(
         return ttl.isZero() || ttl.compareTo(grace.plus(grace)) >= 0;
     }
 
-    /** Returns whether a lease of this length leaves a command time to run before it must be told to stop. */
+    /** Returns whether a lease of this length leaves a command time to run before it must be signalled to stop. */
     public static boolean isEnoughLease(Duration lease, Duration grace) {
         return lease.minusNanos(Validity.marginNanos(lease.toNanos())).compareTo(grace) > 0;
     }

@@ -6,24 +6,24 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Opens the clients of the {@link Backend} that the options name. */
-public final class ClientOpener implements Connection.Opener {
+public final class BackendClientFactory implements ConnectionSettings.ClientFactory {
     @Override
-    public LockClient open(Connection connection) {
+    public LockClient open(ConnectionSettings connection) {
         return open(connection, reason -> {});
     }
 
     @Override
-    public LockClient open(Connection connection, Consumer<String> refusals) {
+    public LockClient open(ConnectionSettings connection, Consumer<String> refusals) {
         return connection.backend().open(connection, refusals);
     }
 
     @Override
-    public LockClient openReader(Connection connection) {
+    public LockClient openReader(ConnectionSettings connection) {
         return connection.backend().openReader(connection);
     }
 
     @Override
-    public Optional<RemoteAdmin.Report> look(Connection connection, String name) {
+    public Optional<RemoteAdmin.Report> inspectLock(ConnectionSettings connection, String name) {
         if (!connection.backend().hasSessions()) {
             return Optional.empty();
         }

@@ -8,18 +8,18 @@ import io.claviger.cli.output.LockWords;
 import java.util.function.BooleanSupplier;
 
 /**
- * The option of the commands that take the name of a lock or the key of a record. A command that only looks a name up
- * checks it after it has found nothing, because a name that exists is no mistake.
+ * The option {@code --literal}, which turns off the checks for a mistyped lock name or record key. A command that only
+ * looks a name up checks it after it has found nothing, because a name that exists is no mistake.
  */
 @Heading(CommandHelp.MORE)
-public final class LiteralOption {
+public final class LiteralNameOption {
     @Option(name = SuspectNames.LITERAL, description = "accept names that look like mistakes")
     private boolean literal;
 
     /**
      * Checks a name or a key, unless the option is set.
      *
-     * @throws BadOptionException if it was probably not meant so
+     * @throws BadOptionException if it is probably a mistake
      */
     public void check(String name) {
         if (!literal) {
@@ -30,7 +30,7 @@ public final class LiteralOption {
     /**
      * Like {@link #check(String)}, but accepts a name that exists.
      *
-     * @param exists is asked only about a name that would be refused
+     * @param exists is called only for a name that would be refused
      */
     public void check(String name, BooleanSupplier exists) {
         try {
@@ -43,7 +43,7 @@ public final class LiteralOption {
     }
 
     /**
-     * Refuses the value of an option that was probably not meant so, unless this option is set.
+     * Refuses the value of an option that is probably a mistake, unless this option is set.
      *
      * @throws BadOptionException with the problem
      */

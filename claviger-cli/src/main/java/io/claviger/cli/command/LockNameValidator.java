@@ -7,9 +7,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The rules for the names of locks on the command line. */
-public final class LockNames {
-    private LockNames() {}
+/** Validates the names of locks on the command line. */
+public final class LockNameValidator {
+    private LockNameValidator() {}
 
     /**
      * Checks the names of locks.

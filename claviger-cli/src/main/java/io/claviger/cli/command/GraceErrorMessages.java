@@ -1,17 +1,17 @@
 package io.claviger.cli.command;
 
-/** The ends of the messages about a {@code --grace} that does not fit into the lease or the session. */
-public final class GraceRules {
+/** The explanations in the error messages about a {@code --grace} that does not fit into the lease or the session. */
+public final class GraceErrorMessages {
     private static final String REASON =
             ". If the lock cannot be renewed, the command gets the grace to end before the lock does. So ";
 
-    /** Explains {@link Connection#isEnoughLease}. */
+    /** Explains {@link ConnectionSettings#isEnoughLease}. */
     public static final String LEASE =
             REASON + "the lease must be longer than the grace. Raise --lease, or lower --grace";
 
-    /** Explains {@link Connection#isEnoughSession}. */
+    /** Explains {@link ConnectionSettings#isEnoughSession}. */
     public static final String SESSION =
             REASON + "the session must last twice the grace. Raise --session-ttl, or lower --grace";
 
-    private GraceRules() {}
+    private GraceErrorMessages() {}
 }

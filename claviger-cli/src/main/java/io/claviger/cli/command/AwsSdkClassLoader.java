@@ -8,34 +8,34 @@ import java.net.URL;
 import java.net.URLClassLoader;
 
 /**
- * Loads the {@link TableLibrary}, also if the class path lacks the AWS SDK.
+ * Loads the {@link DynamoClientProvider}, also if the class path lacks the AWS SDK.
  *
  * <p>Each search for a service opens all jars of the class path: for a host name, for TLS, and in the JDBC driver. So the launcher
  * gives everyday commands the short class path of {@code claviger-commands.jar}, unless it sees the URL of a table. It can miss such
  * a URL, because it does not parse files of options. Then this class loader adds the SDK, and defines the classes that use it.
  */
-final class TableLibraryLoader extends URLClassLoader {
+final class AwsSdkClassLoader extends URLClassLoader {
     private static final String IMPLEMENTATION = "io.claviger.cli.command.DynamoLibrary";
     private static final String PART_OF_THE_SDK = "software.amazon.awssdk.core.SdkClient";
 
     /** Loaded at the first use of this class. */
-    static final TableLibrary LIBRARY = load();
+    static final DynamoClientProvider LIBRARY = load();
 
-    private TableLibraryLoader(File jar) throws MalformedURLException {
-        super(new URL[] {jar.toURI().toURL()}, TableLibrary.class.getClassLoader());
+    private AwsSdkClassLoader(File jar) throws MalformedURLException {
+        super(new URL[] {jar.toURI().toURL()}, DynamoClientProvider.class.getClassLoader());
     }
 
-    private static TableLibrary load() {
+    private static DynamoClientProvider load() {
         try {
-            ClassLoader loader = TableLibrary.class.getClassLoader();
+            ClassLoader loader = DynamoClientProvider.class.getClassLoader();
             if (!hasSdk(loader)) {
                 // The manifest of this jar names all others.
-                loader = new TableLibraryLoader(
+                loader = new AwsSdkClassLoader(
                         new File(Distribution.lib(), "claviger-cli-" + Version.number() + ".jar"));
                 Thread.currentThread().setContextClassLoader(loader);
             }
             return loader.loadClass(IMPLEMENTATION)
-                    .asSubclass(TableLibrary.class)
+                    .asSubclass(DynamoClientProvider.class)
                     .getConstructor()
                     .newInstance();
         } catch (ReflectiveOperationException | MalformedURLException e) {
