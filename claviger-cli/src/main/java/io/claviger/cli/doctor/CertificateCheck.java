@@ -17,16 +17,16 @@ final class CertificateCheck {
     /** The warning comes this long before a certificate expires. */
     private static final Duration NOTICE = Duration.ofDays(30);
 
-    private final Findings findings;
+    private final FindingsPrinter findings;
 
-    CertificateCheck(Findings findings) {
+    CertificateCheck(FindingsPrinter findings) {
         this.findings = findings;
     }
 
     /**
      * Checks a certificate.
      *
-     * @param whose says in a message whose certificate it is
+     * @param whose states in a message whose certificate it is
      * @param hosts the names that it must have
      * @return whether it has no fault
      */
@@ -62,7 +62,7 @@ final class CertificateCheck {
         return LocalDate.ofInstant(time, ZoneId.systemDefault());
     }
 
-    /** Says how to replace a certificate. Claviger can only replace those of its own CA. */
+    /** Describes how to replace a certificate. Claviger can only replace those of its own CA. */
     private static String renew(X509Certificate certificate, Stream<String> hosts) {
         return certificate.getIssuerX500Principal().getName().equals("CN=Claviger authority")
                 ? "On the server: claviger certs renew"

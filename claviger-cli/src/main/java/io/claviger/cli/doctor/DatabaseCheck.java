@@ -15,8 +15,8 @@ final class DatabaseCheck {
 
     private DatabaseCheck() {}
 
-    /** Reports the findings, and returns whether the database has answered. */
-    static boolean answers(DatabaseBackend database, ConnectionSettings connection, Findings findings) {
+    /** Reports the findings, and returns whether the database has responded. */
+    static boolean isReachable(DatabaseBackend database, ConnectionSettings connection, FindingsPrinter findings) {
         try (RemoteAdmin admin = database.openAdmin(connection)) {
             ServerStatus status = admin.status();
             findings.ok("The database " + database.describe() + " responds. " + status.version() + ", up "

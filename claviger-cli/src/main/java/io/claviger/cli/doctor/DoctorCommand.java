@@ -69,7 +69,7 @@ public final class DoctorCommand extends CliCommand {
     @Override
     protected int run() throws InterruptedException {
         QuietLogs.install();
-        Findings findings = new Findings(out(), columns());
+        FindingsPrinter findings = new FindingsPrinter(out(), columns());
         UsageErrors errors = new UsageErrors((OptionSources) spec.defaultValueProvider());
         List<Path> clients = existing(ClientFiles.NAME, findings);
         clients.forEach(found -> findings.ok("The configuration " + found + " can be read"));
@@ -83,7 +83,7 @@ public final class DoctorCommand extends CliCommand {
         checkPlaceholders(spec, findings);
         Set<Integer> usedPorts = new HashSet<>();
         try {
-            ClientCheck client = new ClientCheck(findings, context, ConnectionSettings.of(connection, name()));
+            ConnectivityCheck client = new ConnectivityCheck(findings, context, ConnectionSettings.of(connection, name()));
             client.run();
             usedPorts.addAll(client.localPorts());
         } catch (BadOptionException wrong) {
@@ -96,18 +96,18 @@ public final class DoctorCommand extends CliCommand {
         }
         accessFile
                 .filter(path -> !checked.contains(path.toAbsolutePath()))
-                .ifPresent(path -> new AccessCheck(findings, path).run(Optional.empty()));
+                .ifPresent(path -> new AccessFileCheck(findings, path).run(Optional.empty()));
         return findings.faults() == 0 ? 0 : 1;
     }
 
-    private List<Path> existing(String name, Findings findings) {
+    private List<Path> existing(String name, FindingsPrinter findings) {
         List<Path> files = YamlNames.existing(context.folders(), name);
         files.forEach(found -> YamlNames.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
         return files;
     }
 
     /** Checks the server that {@code claviger serve} starts with these arguments. */
-    private void checkServer(Findings findings, UsageErrors errors, Set<Integer> usedPorts, String... arguments) {
+    private void checkServer(FindingsPrinter findings, UsageErrors errors, Set<Integer> usedPorts, String... arguments) {
         CommandLine serve = Objects.requireNonNull(spec.parent().subcommands().get("serve"));
         try {
             serve.parseArgs(arguments);
@@ -120,7 +120,7 @@ public final class DoctorCommand extends CliCommand {
                 return;
             }
             checkSecrets(command.secretFiles(), findings);
-            new ServerCheck(findings, config, command.certificate(), usedPorts).run();
+            new ServerSetupCheck(findings, config, command.certificate(), usedPorts).run();
             config.security().accessFile().ifPresent(path -> checked.add(path.toAbsolutePath()));
         } catch (ParameterException wrong) {
             findings.fault(errors.describe(wrong));
@@ -131,7 +131,7 @@ public final class DoctorCommand extends CliCommand {
         }
     }
 
-    private void checkPlaceholders(CommandSpec command, Findings findings) {
+    private void checkPlaceholders(CommandSpec command, FindingsPrinter findings) {
         ((OptionSources) spec.defaultValueProvider())
                 .placeholderWarnings(command)
                 .forEach(warning -> findings.fault(Character.toUpperCase(warning.charAt(0)) + warning.substring(1)));
@@ -142,14 +142,14 @@ public final class DoctorCommand extends CliCommand {
         return !Files.notExists(directory) && !Files.isWritable(directory);
     }
 
-    private static void checkSecrets(List<Path> files, Findings findings) {
+    private static void checkSecrets(List<Path> files, FindingsPrinter findings) {
         for (Path secret : files) {
             try {
                 if (Files.getPosixFilePermissions(secret).contains(PosixFilePermission.OTHERS_READ)) {
                     findings.fault("All users of this host can read " + secret + ". Run: chmod o-r " + secret);
                 }
             } catch (IOException unreadable) {
-                // The check of the content says why.
+                // The check of the content reports the reason.
             }
         }
     }

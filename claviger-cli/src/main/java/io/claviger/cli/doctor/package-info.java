@@ -1,5 +1,5 @@
 /**
- * Finds faults in the configuration of this host, and says how to repair them.
+ * Finds faults in the configuration of this host, and explains how to repair them.
  *
  * <p>Internal; may change in any release.
  */

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Prints the result of each check, and counts the faults. */
-final class Findings {
+final class FindingsPrinter {
     private static final String OK = "ok     ";
     private static final String FAULT = "FAULT  ";
     private static final String SKIPPED = "skip   ";
@@ -19,7 +19,7 @@ final class Findings {
     private final Set<String> faults = new HashSet<>();
 
     /** @param columns the width of the lines */
-    Findings(PrintWriter out, int columns) {
+    FindingsPrinter(PrintWriter out, int columns) {
         this.out = out;
         this.columns = columns;
     }

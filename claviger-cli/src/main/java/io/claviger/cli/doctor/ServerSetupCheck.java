@@ -27,9 +27,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Checks the certificate, disk, ports and peers of a server on this host. */
-final class ServerCheck {
+final class ServerSetupCheck {
     /** With less space, the server soon has no room for its log. */
-    private static final long LEAST_DISK_BYTES = 1L << 30;
+    private static final long MIN_DISK_BYTES = 1L << 30;
 
     private static final int CONNECT_MILLIS = 3_000;
 
@@ -38,7 +38,7 @@ final class ServerCheck {
 
     private static final String ANY_USAGE = "2.5.29.37.0";
 
-    private final Findings findings;
+    private final FindingsPrinter findings;
     private final ServerConfig config;
     private final Optional<Path> certificate;
     private final Set<Integer> usedPorts;
@@ -47,7 +47,7 @@ final class ServerCheck {
      * @param certificate the file with the server's certificate; empty without TLS
      * @param usedPorts the ports of a server that runs on this host
      */
-    ServerCheck(Findings findings, ServerConfig config, Optional<Path> certificate, Set<Integer> usedPorts) {
+    ServerSetupCheck(FindingsPrinter findings, ServerConfig config, Optional<Path> certificate, Set<Integer> usedPorts) {
         this.findings = findings;
         this.config = config;
         this.certificate = certificate;
@@ -59,7 +59,7 @@ final class ServerCheck {
             certificate.ifPresent(this::checkCertificate);
             config.security()
                     .accessFile()
-                    .ifPresent(file -> new AccessCheck(findings, file).run(config.dataDirectory()));
+                    .ifPresent(file -> new AccessFileCheck(findings, file).run(config.dataDirectory()));
         }
         config.dataDirectory().ifPresent(this::checkDirectory);
         checkPorts();
@@ -70,7 +70,7 @@ final class ServerCheck {
     private boolean readsAllFiles() {
         try {
             if (config.cluster().isPresent()) {
-                NodeAuthority.check(config.security(), nodeAuthority()).ifPresent(findings::fault);
+                NodeAuthority.check(config.security(), nodeCa()).ifPresent(findings::fault);
             }
             Guard.open(config.security(), config.maxConnections()).close();
             return true;
@@ -80,7 +80,7 @@ final class ServerCheck {
         }
     }
 
-    private Optional<Path> nodeAuthority() {
+    private Optional<Path> nodeCa() {
         return config.cluster().flatMap(ClusterConfig::tls).map(ClusterConfig.NodeTls::authority);
     }
 
@@ -92,11 +92,11 @@ final class ServerCheck {
                     .map(ServerAddress::host)
                     .toList();
             boolean isGood = new CertificateCheck(findings).check("the server on this host", own, hosts);
-            Optional<Path> authority = nodeAuthority();
-            if (authority.isPresent() && !isSigned(own, authority.get())) {
-                findings.fault("The certificate " + file + " is not signed by " + authority.get()
+            Optional<Path> ca = nodeCa();
+            if (ca.isPresent() && !isSigned(own, ca.get())) {
+                findings.fault("The certificate " + file + " is not signed by " + ca.get()
                         + ", so the other nodes refuse it. Set node-ca to the CA that has signed it.");
-            } else if (authority.isPresent() && !allowsClient(own)) {
+            } else if (ca.isPresent() && !allowsClient(own)) {
                 findings.fault("The certificate " + file + " is for servers only, so the other nodes refuse"
                         + " its connections. Use one with extendedKeyUsage=serverAuth,clientAuth.");
             } else if (isGood) {
@@ -116,8 +116,8 @@ final class ServerCheck {
         }
     }
 
-    private static boolean isSigned(X509Certificate certificate, Path authority) throws BadSecurityFileException {
-        for (X509Certificate issuer : Pem.read("node CA", authority).certificates()) {
+    private static boolean isSigned(X509Certificate certificate, Path ca) throws BadSecurityFileException {
+        for (X509Certificate issuer : Pem.read("node CA", ca).certificates()) {
             try {
                 certificate.verify(issuer.getPublicKey());
                 return true;
@@ -135,7 +135,7 @@ final class ServerCheck {
             if (!Files.isDirectory(existing) || !Files.isWritable(existing)) {
                 findings.fault("The server cannot write to the data directory " + directory
                         + ". Change its owner, or choose another data-dir.");
-            } else if (free < LEAST_DISK_BYTES) {
+            } else if (free < MIN_DISK_BYTES) {
                 findings.fault("The disk of " + directory + " has only " + LockWords.mebibytes(free)
                         + " left. Free some space, or the server soon refuses new locks.");
             } else {

@@ -29,8 +29,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks whether the commands of this host can use their server: its certificate, its answers, a lock and the clock. */
-final class ClientCheck {
+/**
+ * Checks whether the commands of this host can use their server: its certificate, its responses, a lock and the clock.
+ */
+final class ConnectivityCheck {
     /** The lock that the check takes. */
     private static final String LOCK = "claviger-doctor";
 
@@ -41,12 +43,12 @@ final class ClientCheck {
 
     private static final long CHANGE_OF_LEADER_MILLIS = 3_000;
 
-    private final Findings findings;
+    private final FindingsPrinter findings;
     private final CliContext context;
     private final ConnectionSettings connection;
     private final Set<Integer> localPorts = new HashSet<>();
 
-    ClientCheck(Findings findings, CliContext context, ConnectionSettings connection) {
+    ConnectivityCheck(FindingsPrinter findings, CliContext context, ConnectionSettings connection) {
         this.findings = findings;
         this.context = context;
         this.connection = connection;
@@ -58,7 +60,7 @@ final class ClientCheck {
         if (backend instanceof ServerBackend servers) {
             checkServers(servers.config(connection));
         } else if (backend instanceof DatabaseBackend database) {
-            if (DatabaseCheck.answers(database, connection, findings)) {
+            if (DatabaseCheck.isReachable(database, connection, findings)) {
                 takeLock(Optional.empty());
             }
         } else {
@@ -71,7 +73,7 @@ final class ClientCheck {
         boolean isReached = false;
         for (ServerAddress server : config.servers()) {
             RemoteConfig one = config.toBuilder().servers(List.of(server)).build();
-            isReached |= answers(server, one, isCluster);
+            isReached |= isReachable(server, one, isCluster);
         }
         if (isReached) {
             checkNodes(config);
@@ -79,7 +81,7 @@ final class ClientCheck {
         }
     }
 
-    /** Finds the members of a cluster that the URL does not name, and those that answer but confirm no changes. */
+    /** Finds the members of a cluster that the URL does not name, and those that respond but confirm no changes. */
     private void checkNodes(RemoteConfig config) {
         try (RemoteAdmin admin = config.connectAdmin()) {
             admin.warnings().forEach(findings::fault);
@@ -94,15 +96,15 @@ final class ClientCheck {
         }
     }
 
-    /** Returns the ports of the servers on this host that have answered. */
+    /** Returns the ports of the servers on this host that have responded. */
     Set<Integer> localPorts() {
         return localPorts;
     }
 
-    private boolean answers(ServerAddress server, RemoteConfig config, boolean isNode) throws InterruptedException {
+    private boolean isReachable(ServerAddress server, RemoteConfig config, boolean isNode) throws InterruptedException {
         int timeout = (int) config.connectTimeout().toMillis();
         if (config.tls().isPresent() && server.socket().isEmpty()) {
-            Optional<X509Certificate> certificate = PeerCertificate.of(server, timeout);
+            Optional<X509Certificate> certificate = PeerCertificateFetcher.of(server, timeout);
             if (certificate.isPresent()
                     && !new CertificateCheck(findings)
                             .check(server.toString(), certificate.get(), List.of(server.host()))) {
@@ -136,7 +138,7 @@ final class ClientCheck {
         }
     }
 
-    /** Returns what to do about a failed connection, if the message of the client does not say it. */
+    /** Returns what to do about a failed connection, if the message of the client does not state it. */
     private static String remedy(ConnectFailure failure) {
         return switch (failure) {
             case PASSWORD -> ". Copy the password file from the server, and name it in client.yaml: password-file";
@@ -146,7 +148,9 @@ final class ClientCheck {
         };
     }
 
-    /** Asks a server for its state. A node of a cluster closes its connections when another one becomes the leader. */
+    /**
+     * Queries a server for its state. A node of a cluster closes its connections when another one becomes the leader.
+     */
     private static ServerStatus status(RemoteConfig config, boolean isNode) throws InterruptedException {
         try (RemoteAdmin admin = config.connectAdmin()) {
             return admin.status();
@@ -161,7 +165,7 @@ final class ClientCheck {
         }
     }
 
-    /** Takes a lock, since a full server answers, but grants none. */
+    /** Takes a lock, since a full server responds, but grants none. */
     private void takeLock(Optional<RemoteConfig> server) throws InterruptedException {
         long start = System.currentTimeMillis();
         try (LockClient client = context.clientFactory().open(connection)) {

@@ -13,16 +13,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Checks an access file: its content, who can change it, and whether the server can read it. */
-final class AccessCheck {
+final class AccessFileCheck {
     private static final String ROOT = "root";
 
     /** In a directory with this bit, users cannot replace the files of others. */
     private static final int STICKY = 01000;
 
-    private final Findings findings;
+    private final FindingsPrinter findings;
     private final Path file;
 
-    AccessCheck(Findings findings, Path file) {
+    AccessFileCheck(FindingsPrinter findings, Path file) {
         this.findings = findings;
         this.file = file;
     }

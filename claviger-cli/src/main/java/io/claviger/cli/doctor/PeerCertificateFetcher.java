@@ -14,14 +14,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /** Gets the certificate of a server, also if it cannot be trusted. Sends nothing but the handshake. */
-final class PeerCertificate implements X509TrustManager {
+final class PeerCertificateFetcher implements X509TrustManager {
     private final AtomicReference<X509Certificate> seen = new AtomicReference<>();
 
-    private PeerCertificate() {}
+    private PeerCertificateFetcher() {}
 
     /** Returns the certificate; empty if the server does not send one. <b>Blocks</b> for twice the timeout at most. */
     static Optional<X509Certificate> of(ServerAddress server, int timeoutMillis) {
-        PeerCertificate peer = new PeerCertificate();
+        PeerCertificateFetcher peer = new PeerCertificateFetcher();
         try (Socket plain = new Socket()) {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[] {peer}, null);
