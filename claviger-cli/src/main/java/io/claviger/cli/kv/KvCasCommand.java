@@ -20,8 +20,8 @@ import java.util.OptionalLong;
             ""
         },
         usage = "claviger kv cas [options] KEY VERSION VALUE",
-        footer = StoreCommand.EXIT_STATUS)
-final class KvCasCommand extends StoreWriteCommand {
+        footer = KvBaseCommand.EXIT_STATUS)
+final class KvCasCommand extends KvWriteCommand {
     @Argument(index = 0, label = "KEY")
     private String key = "";
 
@@ -36,7 +36,7 @@ final class KvCasCommand extends StoreWriteCommand {
     }
 
     @Override
-    Work work() {
+    StoreOperation operation() {
         return write(key, value, OptionalLong.of(version));
     }
 }

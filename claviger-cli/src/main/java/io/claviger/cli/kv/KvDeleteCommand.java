@@ -14,13 +14,13 @@ import java.util.OptionalLong;
         name = "delete",
         header = {"Delete a record.", "", "  claviger kv delete last-run", ""},
         usage = "claviger kv delete [options] KEY",
-        footer = StoreCommand.EXIT_STATUS)
-final class KvDeleteCommand extends StoreCommand {
+        footer = KvBaseCommand.EXIT_STATUS)
+final class KvDeleteCommand extends KvBaseCommand {
     @OptionGroup
-    private final StoreConditions.OnVersion onVersion = new StoreConditions.OnVersion();
+    private final KvWriteOptions.VersionCondition versionCondition = new KvWriteOptions.VersionCondition();
 
     @OptionGroup
-    private final StoreConditions.Holding holding = new StoreConditions.Holding();
+    private final KvWriteOptions.LockHeldCondition lockCondition = new KvWriteOptions.LockHeldCondition();
 
     @Argument(label = "KEY")
     private String key = "";
@@ -30,14 +30,14 @@ final class KvDeleteCommand extends StoreCommand {
     }
 
     @Override
-    Work work() {
-        StoreArguments.key(key);
-        OptionalLong expected = onVersion.expected();
+    StoreOperation operation() {
+        KvArgumentValidator.key(key);
+        OptionalLong expected = versionCondition.expected();
         if (expected.isPresent() && expected.getAsLong() == KeyValueStore.ABSENT) {
             throw new BadOptionException("--if-version", "cannot be 0, because there is nothing to delete");
         }
-        holding.check();
-        return onKey(key, store -> delete(holding.guard(store), expected));
+        lockCondition.check();
+        return onKey(key, store -> delete(lockCondition.guard(store), expected));
     }
 
     private int delete(KeyValueStore store, OptionalLong expected) {

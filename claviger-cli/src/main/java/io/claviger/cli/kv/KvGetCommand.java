@@ -26,8 +26,8 @@ import java.io.IOException;
         },
         usage = "claviger kv get [options] KEY",
         description = "The value is printed byte for byte. Only on a terminal, a line end follows.",
-        footer = StoreCommand.EXIT_STATUS)
-final class KvGetCommand extends StoreCommand {
+        footer = KvBaseCommand.EXIT_STATUS)
+final class KvGetCommand extends KvBaseCommand {
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
@@ -44,8 +44,8 @@ final class KvGetCommand extends StoreCommand {
     }
 
     @Override
-    Work work() {
-        StoreArguments.key(key);
+    StoreOperation operation() {
+        KvArgumentValidator.key(key);
         return onKey(
                 key,
                 store -> store.get(key)
@@ -54,7 +54,7 @@ final class KvGetCommand extends StoreCommand {
     }
 
     private int printJson(Entry entry) {
-        Json.print(out(), StoreJson.entry(entry));
+        Json.print(out(), KvRecordJson.entry(entry));
         return 0;
     }
 

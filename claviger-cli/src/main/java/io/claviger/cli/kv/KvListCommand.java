@@ -27,10 +27,10 @@ import java.util.List;
             ""
         },
         usage = "claviger kv list [options] [PREFIX]",
-        footer = StoreCommand.EXIT_STATUS)
-final class KvListCommand extends StoreCommand {
+        footer = KvBaseCommand.EXIT_STATUS)
+final class KvListCommand extends KvBaseCommand {
     private static final ListOptions PAGES = ListOptions.DEFAULT.withLimit(ListOptions.MAX_LIMIT);
-    private static final int LONGEST_SHOWN = 60;
+    private static final int MAX_SHOWN_LENGTH = 60;
     private static final List<Column> COLUMNS = List.of(
             new Column("KEY", Align.CUT),
             new Column("VERSION", Align.RIGHT),
@@ -54,8 +54,8 @@ final class KvListCommand extends StoreCommand {
     }
 
     @Override
-    Work work() {
-        StoreArguments.prefix(prefix);
+    StoreOperation operation() {
+        KvArgumentValidator.prefix(prefix);
         return store -> {
             literal.checkPrefix(prefix, () -> store.entries(prefix).iterator().hasNext());
             return format.json ? printJson(store) : print(store);
@@ -66,7 +66,7 @@ final class KvListCommand extends StoreCommand {
         Json.printList(
                 out(),
                 "records",
-                list -> store.entries(prefix, PAGES).forEach(entry -> list.accept(StoreJson.entry(entry))));
+                list -> store.entries(prefix, PAGES).forEach(entry -> list.accept(KvRecordJson.entry(entry))));
         return 0;
     }
 
@@ -83,12 +83,12 @@ final class KvListCommand extends StoreCommand {
     }
 
     private static List<String> row(Entry entry) {
-        String text = StoreJson.text(entry.value());
+        String text = KvRecordJson.text(entry.value());
         return List.of(
                 entry.key(),
                 Long.toString(entry.version()),
                 LockWords.number(entry.value().length()),
                 entry.timeLeft().map(LockWords::age).orElse("-"),
-                text == null ? "(binary)" : TerminalText.cut(TerminalText.of(text), LONGEST_SHOWN));
+                text == null ? "(binary)" : TerminalText.cut(TerminalText.of(text), MAX_SHOWN_LENGTH));
     }
 }

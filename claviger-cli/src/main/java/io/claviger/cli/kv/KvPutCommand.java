@@ -17,10 +17,10 @@ import io.claviger.cli.options.OptionGroup;
         },
         usage = "claviger kv put [options] KEY VALUE",
         description = "Write -- before a key or value that begins with a hyphen.",
-        footer = StoreCommand.EXIT_STATUS)
-final class KvPutCommand extends StoreWriteCommand {
+        footer = KvBaseCommand.EXIT_STATUS)
+final class KvPutCommand extends KvWriteCommand {
     @OptionGroup
-    private final StoreConditions.OnVersion onVersion = new StoreConditions.OnVersion();
+    private final KvWriteOptions.VersionCondition versionCondition = new KvWriteOptions.VersionCondition();
 
     @Argument(index = 0, label = "KEY")
     private String key = "";
@@ -33,7 +33,7 @@ final class KvPutCommand extends StoreWriteCommand {
     }
 
     @Override
-    Work work() {
-        return write(key, value, onVersion.expected());
+    StoreOperation operation() {
+        return write(key, value, versionCondition.expected());
     }
 }

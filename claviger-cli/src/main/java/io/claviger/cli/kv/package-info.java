@@ -1,5 +1,5 @@
 /**
- * {@code claviger kv}: reads and writes records. Start with {@link io.claviger.cli.kv.StoreCommand}.
+ * {@code claviger kv}: reads and writes records. Start with {@link io.claviger.cli.kv.KvBaseCommand}.
  *
  * <p>Internal; may change in any release.
  */

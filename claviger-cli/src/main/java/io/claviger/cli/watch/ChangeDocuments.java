@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.claviger.Holder;
 import io.claviger.LockChange;
-import io.claviger.cli.kv.StoreJson;
+import io.claviger.cli.kv.KvRecordJson;
 import io.claviger.cli.output.Json;
 import io.claviger.kv.RecordChange;
 import java.time.Instant;
@@ -36,7 +36,7 @@ final class ChangeDocuments {
     static JsonObject of(RecordChange change) {
         if (change instanceof RecordChange.Put put) {
             JsonObject json = event("put");
-            json.asMap().putAll(StoreJson.entry(put.entry()).asMap());
+            json.asMap().putAll(KvRecordJson.entry(put.entry()).asMap());
             return json;
         }
         if (change instanceof RecordChange.Removed gone) {
@@ -46,7 +46,7 @@ final class ChangeDocuments {
             return json;
         }
         JsonArray all = new JsonArray();
-        ((RecordChange.Snapshot) change).entries().forEach(entry -> all.add(StoreJson.entry(entry)));
+        ((RecordChange.Snapshot) change).entries().forEach(entry -> all.add(KvRecordJson.entry(entry)));
         return snapshot("records", all);
     }
 

@@ -2,7 +2,7 @@ package io.claviger.cli.watch;
 
 import io.claviger.Holder;
 import io.claviger.LockChange;
-import io.claviger.cli.kv.StoreJson;
+import io.claviger.cli.kv.KvRecordJson;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.Entry;
@@ -76,7 +76,7 @@ record ChangeLines(String subject) {
     }
 
     private static String entry(String event, Entry entry) {
-        String text = StoreJson.text(entry.value());
+        String text = KvRecordJson.text(entry.value());
         return line(
                 event,
                 entry.key(),

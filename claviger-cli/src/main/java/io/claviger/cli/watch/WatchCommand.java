@@ -14,7 +14,7 @@ import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.command.LockNameValidator;
-import io.claviger.cli.kv.StoreArguments;
+import io.claviger.cli.kv.KvArgumentValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.Command;
@@ -163,7 +163,7 @@ public final class WatchCommand extends CliCommand {
             throw new BadOptionException("--until free is for locks. Remove it or --records");
         }
         if (asked.records) {
-            return asked.prefix == null ? StoreArguments.key(subject) : StoreArguments.prefix(subject);
+            return asked.prefix == null ? KvArgumentValidator.key(subject) : KvArgumentValidator.prefix(subject);
         }
         if (asked.prefix == null || !subject.isEmpty()) {
             LockNameValidator.check(List.of(subject));

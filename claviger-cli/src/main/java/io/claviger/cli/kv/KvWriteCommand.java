@@ -13,35 +13,35 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Base class of {@code kv put} and {@code kv cas}. Writes one record and prints its new version. */
-abstract class StoreWriteCommand extends StoreCommand {
+abstract class KvWriteCommand extends KvBaseCommand {
     @OptionGroup
-    private final StoreConditions.Content content = new StoreConditions.Content();
+    private final KvWriteOptions.ValueOptions valueOptions = new KvWriteOptions.ValueOptions();
 
     @OptionGroup
-    private final StoreConditions.Holding holding = new StoreConditions.Holding();
+    private final KvWriteOptions.LockHeldCondition lockCondition = new KvWriteOptions.LockHeldCondition();
 
     @OptionGroup
     private final JsonOption format = new JsonOption();
 
-    StoreWriteCommand(CliContext context) {
+    KvWriteCommand(CliContext context) {
         super(context);
     }
 
     /**
-     * Returns the work of writing a record.
+     * Returns the operation that writes a record.
      *
      * @param argument the value, or a hyphen for standard input
      * @param expected the version that the record must have; empty = any version
      */
-    final Work write(String key, String argument, OptionalLong expected) {
-        StoreArguments.key(key);
-        PutOptions options = content.options();
-        holding.check();
+    final StoreOperation write(String key, String argument, OptionalLong expected) {
+        KvArgumentValidator.key(key);
+        PutOptions options = valueOptions.options();
+        lockCondition.check();
         // Last, because standard input may take long.
-        Value value = StoreArguments.value(argument, content.form, context.in());
+        Value value = KvArgumentValidator.value(argument, valueOptions.form, context.in());
         return onKey(
                 key,
-                store -> write(holding.guard(store), key, value, expected, options)
+                store -> write(lockCondition.guard(store), key, value, expected, options)
                         .map(this::report)
                         .orElseGet(() -> mismatch(store, key, expected.orElseThrow())));
     }

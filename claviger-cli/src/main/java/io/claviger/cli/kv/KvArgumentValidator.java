@@ -15,10 +15,10 @@ import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 
 /** Checks the arguments of the key-value commands. */
-public final class StoreArguments {
+public final class KvArgumentValidator {
     private static final String STANDARD_INPUT = "-";
 
-    private StoreArguments() {}
+    private KvArgumentValidator() {}
 
     public static String key(String key) {
         if (key.isEmpty()) {
@@ -31,14 +31,14 @@ public final class StoreArguments {
         return representable("prefix", prefix, KeyValueStore.MAX_KEY_LENGTH);
     }
 
-    private static String representable(String what, String text, int longest) {
+    private static String representable(String what, String text, int maxLength) {
         if (text.indexOf('\uFFFD') >= 0) {
             throw new BadOptionException(
                     "the locale cannot represent the " + what + " " + LockWords.quoted(text) + ". Set LC_ALL=C.UTF-8");
         }
-        if (!Limits.isWellFormed(text, longest)) {
+        if (!Limits.isWellFormed(text, maxLength)) {
             throw new BadOptionException(
-                    "the " + what + " has " + text.length() + " characters. The limit is " + longest);
+                    "the " + what + " has " + text.length() + " characters. The limit is " + maxLength);
         }
         return text;
     }

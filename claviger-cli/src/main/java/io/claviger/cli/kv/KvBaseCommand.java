@@ -16,7 +16,7 @@ import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.KeyValueStore;
 
 /** Base class of the key-value commands. Opens the store, and turns failures into messages and exit statuses. */
-abstract class StoreCommand extends CliCommand {
+abstract class KvBaseCommand extends CliCommand {
     /** The last line of the help. */
     static final String EXIT_STATUS = "Exit status: 0 done, 1 no such record or version, 123 refused, 125 no server.";
 
@@ -26,14 +26,14 @@ abstract class StoreCommand extends CliCommand {
     @OptionGroup
     final LiteralNameOption literal = new LiteralNameOption();
 
-    StoreCommand(CliContext context) {
+    KvBaseCommand(CliContext context) {
         super(context);
     }
 
-    /** The work of a command. It is created after all arguments and options have been checked. */
-    interface Work {
-        /** Does the work and returns the exit status. */
-        int in(KeyValueStore store);
+    /** The operation of a command on the store. It is created after all arguments and options have been checked. */
+    interface StoreOperation {
+        /** Executes the operation and returns the exit status. */
+        int execute(KeyValueStore store);
     }
 
     /**
@@ -41,7 +41,7 @@ abstract class StoreCommand extends CliCommand {
      *
      * @throws BadOptionException if one of them is wrong
      */
-    abstract Work work();
+    abstract StoreOperation operation();
 
     /** Returns whether the command changes no record. */
     boolean onlyReads() {
@@ -50,41 +50,41 @@ abstract class StoreCommand extends CliCommand {
 
     @Override
     protected final int run() {
-        ConnectionSettings place = ConnectionSettings.of(connection, name());
-        Work work = work();
+        ConnectionSettings settings = ConnectionSettings.of(connection, name());
+        StoreOperation operation = operation();
         try (LockClient client = onlyReads()
-                ? context.clientFactory().openReader(place)
-                : context.clientFactory().open(place)) {
-            return in(client, place, work);
+                ? context.clientFactory().openReader(settings)
+                : context.clientFactory().open(settings)) {
+            return runOperation(client, settings, operation);
         }
     }
 
-    private int in(LockClient client, ConnectionSettings place, Work work) {
+    private int runOperation(LockClient client, ConnectionSettings settings, StoreOperation operation) {
         try {
-            return work.in(store(client, place));
+            return operation.execute(store(client, settings));
         } catch (RejectedException e) {
             printError(TerminalText.of(String.valueOf(e.getMessage())));
             return ExitCodes.of(e);
         } catch (UnsupportedOperationException e) {
-            throw place.backend().badUrl("does not support this: " + e.getMessage());
+            throw settings.backend().badUrl("does not support this: " + e.getMessage());
         } catch (IllegalArgumentException e) {
             throw new BadOptionException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static KeyValueStore store(LockClient client, ConnectionSettings place) {
+    private static KeyValueStore store(LockClient client, ConnectionSettings settings) {
         try {
             return client.keyValues();
         } catch (UnsupportedOperationException e) {
-            throw place.backend().noRecords();
+            throw settings.backend().noRecords();
         }
     }
 
-    /** Returns work that first refuses a key that was probably not meant so, unless it has a record. */
-    final Work onKey(String key, Work work) {
+    /** Returns an operation that first refuses a key that is probably a mistake, unless it has a record. */
+    final StoreOperation onKey(String key, StoreOperation operation) {
         return store -> {
             literal.check(key, () -> store.get(key).isPresent());
-            return work.in(store);
+            return operation.execute(store);
         };
     }
 
@@ -107,7 +107,7 @@ abstract class StoreCommand extends CliCommand {
                     .map(entry -> record + " has version " + entry.version())
                     .orElse("there is no record " + LockWords.quoted(key) + ", which counts as version 0");
         } catch (ClavigerException e) {
-            // The current version is unknown. The message still says that nothing was changed.
+            // The current version is unknown. The message still states that nothing was changed.
             return record + " has another version";
         }
     }

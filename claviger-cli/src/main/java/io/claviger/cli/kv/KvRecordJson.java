@@ -8,8 +8,8 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /** Writes records as JSON. A value that is text is written as text, any other value in Base64. */
-public final class StoreJson {
-    private StoreJson() {}
+public final class KvRecordJson {
+    private KvRecordJson() {}
 
     public static JsonObject entry(Entry entry) {
         String text = text(entry.value());

@@ -17,12 +17,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The options for writing and deleting records. */
-final class StoreConditions {
-    private StoreConditions() {}
+final class KvWriteOptions {
+    private KvWriteOptions() {}
 
     /** The condition that a lock is held. */
     @CommandLineOnly
-    static final class Holding {
+    static final class LockHeldCondition {
         /** Matches a name and a token. The name may contain colons, but the token has none. */
         private static final Pattern GRANT = Pattern.compile("(.+):([1-9][0-9]{0,15})", Pattern.DOTALL);
 
@@ -58,7 +58,7 @@ final class StoreConditions {
 
     /** The condition on the version, for commands that have no version among their arguments. */
     @CommandLineOnly
-    static final class OnVersion {
+    static final class VersionCondition {
         @Option(name = "--if-version", label = "V", description = "only if the record has this version (0: none)")
         private Optional<Long> version = Optional.empty();
 
@@ -69,7 +69,7 @@ final class StoreConditions {
 
     /** The form and the time to live of a written value. */
     @CommandLineOnly
-    static final class Content {
+    static final class ValueOptions {
         @Option(name = "--ttl", label = "2h", description = "the record expires after this time (default: never)")
         private Optional<Duration> ttl = Optional.empty();
 
