@@ -1,7 +1,7 @@
 package io.claviger.cli;
 
 import io.claviger.cli.command.DynamoLibrary;
-import io.claviger.cli.ldlm.LdlmLock;
+import io.claviger.cli.ldlm.LdlmLockCli;
 import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.Lynk;
 import io.claviger.cli.output.ProgramName;
@@ -38,7 +38,7 @@ public final class Main {
                 useServicesOfTheJdkOnly();
                 TnlClient.main(args);
             }
-            case "ldlm-lock" -> LdlmLock.main(args);
+            case "ldlm-lock" -> LdlmLockCli.main(args);
             case "ldlm-server" -> System.exit(LdlmServer.run(args, System.getenv()));
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
             case "lynk" -> {

@@ -32,13 +32,13 @@ import picocli.CommandLine.ParameterException;
  *
  * <table>
  *   <caption>Exit status</caption>
- *   <tr><td>0<td>after INT, QUIT or TERM; after a text that an option asked for
+ *   <tr><td>0<td>after INT, QUIT or TERM; after a text that an option requested
  *   <tr><td>1<td>wrong configuration, or the server cannot start
  *   <tr><td>2<td>wrong command line
  * </table>
  *
- * <p>A JVM always answers QUIT with a list of its threads. So the launcher stays alive, handles QUIT and passes it on
- * as TERM. If the launcher is killed, its end of the standard input closes, and the server ends too.
+ * <p>A JVM always responds to QUIT with a list of its threads. So the launcher stays alive, handles QUIT and forwards
+ * it as TERM. If the launcher is killed, its end of the standard input closes, and the server ends too.
  */
 public final class LdlmServer {
     /** The system property that a launcher sets if it stays alive and holds the other end of the standard input. */
@@ -56,9 +56,9 @@ public final class LdlmServer {
     private static final Duration NO_KEEPALIVE_TIMEOUT = Duration.ofSeconds(20);
 
     /** The shortest interval between pings in grpc-go. A shorter interval is raised to it. */
-    private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(1);
+    private static final Duration MIN_TIMEOUT = Duration.ofMillis(1);
 
     private LdlmServer() {}
 
@@ -115,8 +115,8 @@ public final class LdlmServer {
                         true,
                         options.defaultLockTimeout,
                         options.restSessionTimeout,
-                        keepAlive(options.keepaliveInterval, NO_KEEPALIVE_INTERVAL, SHORTEST_INTERVAL),
-                        keepAlive(options.keepaliveTimeout, NO_KEEPALIVE_TIMEOUT, SHORTEST_TIMEOUT)))
+                        keepAlive(options.keepaliveInterval, NO_KEEPALIVE_INTERVAL, MIN_INTERVAL),
+                        keepAlive(options.keepaliveTimeout, NO_KEEPALIVE_TIMEOUT, MIN_TIMEOUT)))
                 .security(security(options));
         if (!options.restListenAddress.isEmpty()) {
             InetSocketAddress rest = address("--rest_listen_address", options.restListenAddress);
@@ -131,11 +131,11 @@ public final class LdlmServer {
         return config.build();
     }
 
-    private static Duration keepAlive(Duration asked, Duration none, Duration shortest) {
-        if (asked.isZero()) {
+    private static Duration keepAlive(Duration requested, Duration none, Duration min) {
+        if (requested.isZero()) {
             return none;
         }
-        return asked.compareTo(shortest) < 0 ? shortest : asked;
+        return requested.compareTo(min) < 0 ? min : requested;
     }
 
     /** Reads {@code host:port}, {@code :port} for all interfaces, or {@code [::1]:port}. */

@@ -98,7 +98,7 @@ final class LdlmServerOptions {
             names = "--rest_session_timeout",
             paramLabel = "TIME",
             defaultValue = "10m",
-            converter = AtLeastOneSecond.class,
+            converter = MinOneSecondConverter.class,
             description = "A REST session ends after this time without a request (default: ${DEFAULT-VALUE}).")
     Duration restSessionTimeout;
 
@@ -129,7 +129,7 @@ final class LdlmServerOptions {
     @Option(
             names = {"-s", "--state_file"},
             paramLabel = "DIR",
-            converter = StateDirectory.class,
+            converter = StateDirectoryConverter.class,
             description = "Keep the locks in this directory over a restart (default: keep them in memory).")
     @Nullable
     Path stateFile;
@@ -138,14 +138,14 @@ final class LdlmServerOptions {
             names = {"-d", "--default_lock_timeout"},
             paramLabel = "TIME",
             defaultValue = "10m",
-            converter = AtLeastOneSecond.class,
+            converter = MinOneSecondConverter.class,
             description = "Lock timeout after a restart, for locks without one (default: ${DEFAULT-VALUE}).")
     Duration defaultLockTimeout;
 
     @Option(
             names = "--ipc_socket_file",
             paramLabel = "FILE",
-            defaultValue = LdlmLock.USUAL_SOCKET,
+            defaultValue = LdlmLockCli.DEFAULT_SOCKET,
             description = "Unix socket for ldlm-lock, '' for none (default: ldlm-ipc.sock in TMPDIR or /tmp).")
     @Nullable
     Path ipcSocketFile;
@@ -232,8 +232,8 @@ final class LdlmServerOptions {
         command = new CommandLine(this, new CommandLine.IFactory() {
             @Override
             public <K> K create(Class<K> type) throws Exception {
-                return type == StateDirectory.class
-                        ? type.cast(new StateDirectory(names))
+                return type == StateDirectoryConverter.class
+                        ? type.cast(new StateDirectoryConverter(names))
                         : CommandLine.defaultFactory().create(type);
             }
         });
@@ -385,7 +385,7 @@ final class LdlmServerOptions {
     /** Returns null for an empty text, which disables an option. */
     private static @Nullable Path path(String text, Map<String, String> environment) throws Exception {
         String name = StrayCharacters.remove(text);
-        if (name.equals(LdlmLock.USUAL_SOCKET)) {
+        if (name.equals(LdlmLockCli.DEFAULT_SOCKET)) {
             return SocketConfig.usualFile(environment);
         }
         return name.isEmpty()
@@ -394,7 +394,7 @@ final class LdlmServerOptions {
     }
 
     /** Reads the data directory. Returns null for an empty text, which keeps the locks in memory. */
-    private record StateDirectory(FileNames names) implements ITypeConverter<@Nullable Path> {
+    private record StateDirectoryConverter(FileNames names) implements ITypeConverter<@Nullable Path> {
         @Override
         public @Nullable Path convert(String text) throws Exception {
             return text.isEmpty()
@@ -405,7 +405,7 @@ final class LdlmServerOptions {
     }
 
     /** Reads a duration that the server cannot use if it is shorter than a second. */
-    private static final class AtLeastOneSecond implements ITypeConverter<Duration> {
+    private static final class MinOneSecondConverter implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) throws Exception {
             Duration duration = Converters.of(LdlmServerOptions::duration).convert(text);

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests {@code ldlm-lock}. The locks are held over the text protocol, because all protocols of a server share the same
  * locks.
  */
-class LdlmLockTest {
+class LdlmLockCliTest {
     private static final String SEE_HELP =
             ". Is the ldlm server running? Do you need to specify the socket file path? See help\n";
 
@@ -72,16 +72,16 @@ class LdlmLockTest {
                 server.fronts().get(0).address().getPort());
         holders.add(holder);
         holder.getOutputStream().write((request + ",info:1\n").getBytes(StandardCharsets.UTF_8));
-        String answer = String.valueOf(
+        String response = String.valueOf(
                 new BufferedReader(new InputStreamReader(holder.getInputStream(), StandardCharsets.UTF_8)).readLine());
-        assertThat(answer).startsWith("ok,");
-        return answer.substring(answer.indexOf("key:") + "key:".length());
+        assertThat(response).startsWith("ok,");
+        return response.substring(response.indexOf("key:") + "key:".length());
     }
 
     private static Result run(Map<String, String> environment, String... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        int status = LdlmLock.run(
+        int status = LdlmLockCli.run(
                 args,
                 environment,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
@@ -90,7 +90,7 @@ class LdlmLockTest {
     }
 
     private Result lock(String... args) {
-        return run(Map.of(LdlmLock.SOCKET_VARIABLE, socket.toString()), args);
+        return run(Map.of(LdlmLockCli.SOCKET_VARIABLE, socket.toString()), args);
     }
 
     @Test
@@ -200,7 +200,7 @@ class LdlmLockTest {
 
     @Test
     void socket_isThatOfTheFlag_thenTheVariable_thenTheUsual() throws Exception {
-        Map<String, String> elsewhere = Map.of(LdlmLock.SOCKET_VARIABLE, "/no/such/file");
+        Map<String, String> elsewhere = Map.of(LdlmLockCli.SOCKET_VARIABLE, "/no/such/file");
         for (String[] args : List.of(
                 new String[] {"-s", socket.toString(), "list"},
                 new String[] {"list", "--socket", socket.toString()},
@@ -213,7 +213,7 @@ class LdlmLockTest {
                         1, "", "IPC error: dial unix /no/such/file: connect: no such file or directory" + SEE_HELP));
         Map<String, String> usual = Map.of("TMPDIR", folder.toString());
         assertThat(run(usual, "list").out()).isEqualTo("No locks found\n");
-        assertThat(run(Map.of("TMPDIR", folder.toString(), LdlmLock.SOCKET_VARIABLE, "<platform specific>"), "list")
+        assertThat(run(Map.of("TMPDIR", folder.toString(), LdlmLockCli.SOCKET_VARIABLE, "<platform specific>"), "list")
                         .out())
                 .isEqualTo("No locks found\n");
     }
@@ -238,7 +238,7 @@ class LdlmLockTest {
         // The text protocol cannot send such a name, so the lock is taken over gRPC.
         try (LineEndHolder holder = new LineEndHolder(folder.resolve("other.sock"))) {
             Map<String, String> other =
-                    Map.of(LdlmLock.SOCKET_VARIABLE, holder.socket().toString());
+                    Map.of(LdlmLockCli.SOCKET_VARIABLE, holder.socket().toString());
             assertThat(run(other, "list").out())
                     .startsWith("{Name: two\\x0alines \"\u00fc\" \ud83d\udd11, Key: ")
                     .hasLineCount(1);

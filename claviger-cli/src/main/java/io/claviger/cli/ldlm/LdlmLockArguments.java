@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the key of the holder that loses the lock; empty if it is not given
  * @param all whether every holder loses the lock
  */
-record LockArguments(Optional<String> socket, boolean help, Optional<String> name, Optional<String> key, boolean all) {
+record LdlmLockArguments(Optional<String> socket, boolean help, Optional<String> name, Optional<String> key, boolean all) {
     private static final String LIST = "list";
     private static final String UNLOCK = "unlock";
     private static final String ALL = "--all";
@@ -24,13 +24,13 @@ record LockArguments(Optional<String> socket, boolean help, Optional<String> nam
     /**
      * Reads a command line.
      *
-     * @throws LockUsageException if the command line is wrong; the message is the original's
+     * @throws LdlmLockUsageException if the command line is wrong; the message is the original's
      */
-    static LockArguments parse(String... args) throws LockUsageException {
-        return new Parser(args).parse();
+    static LdlmLockArguments parse(String... args) throws LdlmLockUsageException {
+        return new ArgumentParser(args).parse();
     }
 
-    private static final class Parser {
+    private static final class ArgumentParser {
         private final Deque<String> args;
         private @Nullable String socket;
         private @Nullable String command;
@@ -39,11 +39,11 @@ record LockArguments(Optional<String> socket, boolean help, Optional<String> nam
         private boolean all;
         private boolean help;
 
-        Parser(String... args) {
+        ArgumentParser(String... args) {
             this.args = new ArrayDeque<>(List.of(args));
         }
 
-        LockArguments parse() throws LockUsageException {
+        LdlmLockArguments parse() throws LdlmLockUsageException {
             boolean optionsEnded = false;
             while (!args.isEmpty() && !help) {
                 String arg = args.pop();
@@ -60,15 +60,15 @@ record LockArguments(Optional<String> socket, boolean help, Optional<String> nam
             }
             // An empty key counts as not given, as in the original.
             Optional<String> given = Optional.ofNullable(key).filter(text -> !text.isEmpty());
-            return new LockArguments(Optional.ofNullable(socket), help, Optional.ofNullable(name), given, all);
+            return new LdlmLockArguments(Optional.ofNullable(socket), help, Optional.ofNullable(name), given, all);
         }
 
-        private void option(String arg) throws LockUsageException {
+        private void option(String arg) throws LdlmLockUsageException {
             if (arg.equals("-h") || arg.equals("--help")) {
                 help = true;
             } else if (arg.equals("-s") || arg.equals("--socket")) {
                 if (args.isEmpty()) {
-                    throw new LockUsageException("--socket: missing value, expected the name of a file");
+                    throw new LdlmLockUsageException("--socket: missing value, expected the name of a file");
                 }
                 socket = args.pop();
             } else if (arg.startsWith("--socket=")) {
@@ -78,11 +78,11 @@ record LockArguments(Optional<String> socket, boolean help, Optional<String> nam
             } else if (arg.equals(ALL) && UNLOCK.equals(command)) {
                 all = true;
             } else {
-                throw new LockUsageException("unknown flag " + OneLine.of(arg));
+                throw new LdlmLockUsageException("unknown flag " + OneLine.of(arg));
             }
         }
 
-        private void operand(String arg) throws LockUsageException {
+        private void operand(String arg) throws LdlmLockUsageException {
             if (command == null) {
                 if (!arg.equals(LIST) && !arg.equals(UNLOCK)) {
                     throw unexpected(arg);
@@ -97,20 +97,20 @@ record LockArguments(Optional<String> socket, boolean help, Optional<String> nam
             }
         }
 
-        private void requireComplete() throws LockUsageException {
+        private void requireComplete() throws LdlmLockUsageException {
             if (command == null) {
-                throw new LockUsageException("expected one of \"unlock\", \"list\"");
+                throw new LdlmLockUsageException("expected one of \"unlock\", \"list\"");
             }
             if (command.equals(UNLOCK) && name == null) {
-                throw new LockUsageException("expected \"<lock-name>\"");
+                throw new LdlmLockUsageException("expected \"<lock-name>\"");
             }
             if (all && key != null && !key.isEmpty()) {
-                throw new LockUsageException("--all does not go with a key, which names one holder");
+                throw new LdlmLockUsageException("--all does not go with a key, which names one holder");
             }
         }
 
-        private static LockUsageException unexpected(String arg) {
-            return new LockUsageException("unexpected argument " + OneLine.of(arg));
+        private static LdlmLockUsageException unexpected(String arg) {
+            return new LdlmLockUsageException("unexpected argument " + OneLine.of(arg));
         }
     }
 }

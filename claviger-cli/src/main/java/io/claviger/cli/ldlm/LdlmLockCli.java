@@ -37,9 +37,9 @@ import java.util.Optional;
  *
  * <p>The exit status is 0 on success, else 1.
  */
-public final class LdlmLock {
+public final class LdlmLockCli {
     /** The value of the variable that stands for the default path of the socket. */
-    static final String USUAL_SOCKET = "<platform specific>";
+    static final String DEFAULT_SOCKET = "<platform specific>";
 
     static final String SOCKET_VARIABLE = "LDLM_IPC_SOCKET_FILE";
 
@@ -73,7 +73,7 @@ public final class LdlmLock {
     private final PrintStream out;
     private final PrintStream err;
 
-    private LdlmLock(PrintStream out, PrintStream err) {
+    private LdlmLockCli(PrintStream out, PrintStream err) {
         this.out = out;
         this.err = err;
     }
@@ -91,20 +91,20 @@ public final class LdlmLock {
 
     /** Runs the program and returns its exit status. */
     static int run(String[] args, Map<String, String> environment, PrintStream out, PrintStream err) {
-        LdlmLock lock = new LdlmLock(out, err);
+        LdlmLockCli lock = new LdlmLockCli(out, err);
         try {
-            LockArguments arguments = LockArguments.parse(args);
+            LdlmLockArguments arguments = LdlmLockArguments.parse(args);
             if (arguments.help()) {
                 out.print(HELP);
                 return 0;
             }
             return lock.connect(socket(arguments, environment), arguments);
-        } catch (LockUsageException wrong) {
+        } catch (LdlmLockUsageException wrong) {
             return lock.fail("ldlm-lock: error: " + wrong.getMessage());
         }
     }
 
-    private int connect(String socket, LockArguments arguments) {
+    private int connect(String socket, LdlmLockArguments arguments) {
         RemoteAdmin admin;
         try {
             ServerAddress server = ServerAddress.ofSocket(Path.of(socket));
@@ -148,7 +148,7 @@ public final class LdlmLock {
                 + lock.capacity() + "}");
     }
 
-    private int unlock(RemoteAdmin admin, String name, LockArguments arguments) {
+    private int unlock(RemoteAdmin admin, String name, LdlmLockArguments arguments) {
         // The server cannot have a lock with such a name, and a request cannot contain it.
         Optional<Report> found = StandardCharsets.UTF_8.newEncoder().canEncode(name) && name.length() <= MAX_NAME_LENGTH
                 ? admin.lock(name)
@@ -181,7 +181,7 @@ public final class LdlmLock {
         return 0;
     }
 
-    private static String socket(LockArguments arguments, Map<String, String> environment) throws LockUsageException {
+    private static String socket(LdlmLockArguments arguments, Map<String, String> environment) throws LdlmLockUsageException {
         Optional<String> given = arguments.socket();
         if (given.isPresent() && !given.get().isEmpty()) {
             String socket = file(given.get(), environment);
@@ -189,32 +189,32 @@ public final class LdlmLock {
             return socket;
         }
         String variable = StrayCharacters.remove(environment.getOrDefault(SOCKET_VARIABLE, ""));
-        return variable.isEmpty() || variable.equals(USUAL_SOCKET)
+        return variable.isEmpty() || variable.equals(DEFAULT_SOCKET)
                 ? SocketConfig.usualFile(environment).toString()
                 : file(variable, environment);
     }
 
-    private static String file(String name, Map<String, String> environment) throws LockUsageException {
+    private static String file(String name, Map<String, String> environment) throws LdlmLockUsageException {
         try {
             return new FileNames(environment).file(name).toString();
         } catch (IllegalArgumentException wrong) {
-            throw new LockUsageException("--socket: " + wrong.getMessage());
+            throw new LdlmLockUsageException("--socket: " + wrong.getMessage());
         }
     }
 
-    private static void requireExists(String socket) throws LockUsageException {
+    private static void requireExists(String socket) throws LdlmLockUsageException {
         try {
             Path file = Path.of(socket);
             if (Files.isDirectory(file)) {
-                throw new LockUsageException("--socket: \"" + TerminalText.of(socket) + "\" exists but is a directory");
+                throw new LdlmLockUsageException("--socket: \"" + TerminalText.of(socket) + "\" exists but is a directory");
             }
             if (Files.exists(file) || Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
                 return;
             }
         } catch (InvalidPathException noName) {
-            throw new LockUsageException("--socket: stat " + TerminalText.of(socket) + ": invalid argument");
+            throw new LdlmLockUsageException("--socket: stat " + TerminalText.of(socket) + ": invalid argument");
         }
-        throw new LockUsageException("--socket: stat " + TerminalText.of(socket) + ": no such file or directory");
+        throw new LdlmLockUsageException("--socket: stat " + TerminalText.of(socket) + ": no such file or directory");
     }
 
     /** Returns the reason in the words of the original: the system's message in lower case. */
