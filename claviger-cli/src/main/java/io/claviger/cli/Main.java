@@ -3,7 +3,7 @@ package io.claviger.cli;
 import io.claviger.cli.command.DynamoLibrary;
 import io.claviger.cli.ldlm.LdlmLockCli;
 import io.claviger.cli.ldlm.LdlmServer;
-import io.claviger.cli.lynk.Lynk;
+import io.claviger.cli.lynk.LynkCli;
 import io.claviger.cli.output.ProgramName;
 import io.claviger.cli.process.Exit;
 import io.claviger.cli.process.NetworkSettings;
@@ -43,7 +43,7 @@ public final class Main {
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
             case "lynk" -> {
                 DynamoLibrary.disableLogs();
-                Exit.with(Lynk.run(args));
+                Exit.with(LynkCli.run(args));
             }
             default -> Exit.with(ClavigerCommand.run(args));
         }

@@ -2,43 +2,43 @@ package io.claviger.cli.lynk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.claviger.cli.lynk.LynkArguments.Help;
-import io.claviger.cli.lynk.LynkArguments.Task;
-import io.claviger.cli.lynk.LynkArguments.Verb;
-import io.claviger.cli.lynk.LynkArguments.Wrong;
+import io.claviger.cli.lynk.LynkArgumentParser.HelpText;
+import io.claviger.cli.lynk.LynkArgumentParser.Invocation;
+import io.claviger.cli.lynk.LynkArgumentParser.Subcommand;
+import io.claviger.cli.lynk.LynkArgumentParser.UsageError;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the command line of {@code lynk}. The expected texts are those of the original. */
-class LynkArgumentsTest {
+class LynkArgumentParserTest {
     private static final String USAGE = "usage: lynk [-h] {create-table,delete-table,list-tables} ...\n";
 
-    private static LynkArguments.Meaning parse(String line) {
-        return LynkArguments.parse(line.isEmpty() ? new String[0] : line.split(" ", -1));
+    private static LynkArgumentParser.ParsedCommandLine parse(String line) {
+        return LynkArgumentParser.parse(line.isEmpty() ? new String[0] : line.split(" ", -1));
     }
 
     @Test
     void tasks() {
-        assertThat(parse("create-table abc")).isEqualTo(new Task(Verb.CREATE_TABLE, "abc"));
-        assertThat(parse("delete-table abc")).isEqualTo(new Task(Verb.DELETE_TABLE, "abc"));
-        assertThat(parse("list-tables")).isEqualTo(new Task(Verb.LIST_TABLES, ""));
-        assertThat(parse("create-table -- -a")).isEqualTo(new Task(Verb.CREATE_TABLE, "-a"));
-        assertThat(parse("create-table -5")).isEqualTo(new Task(Verb.CREATE_TABLE, "-5"));
+        assertThat(parse("create-table abc")).isEqualTo(new Invocation(Subcommand.CREATE_TABLE, "abc"));
+        assertThat(parse("delete-table abc")).isEqualTo(new Invocation(Subcommand.DELETE_TABLE, "abc"));
+        assertThat(parse("list-tables")).isEqualTo(new Invocation(Subcommand.LIST_TABLES, ""));
+        assertThat(parse("create-table -- -a")).isEqualTo(new Invocation(Subcommand.CREATE_TABLE, "-a"));
+        assertThat(parse("create-table -5")).isEqualTo(new Invocation(Subcommand.CREATE_TABLE, "-5"));
     }
 
     @ParameterizedTest
     @CsvSource({"--help", "-h", "--he", "-h create-table", "-v --help"})
     void help(String line) {
         assertThat(parse(line))
-                .isEqualTo(new Help(USAGE
+                .isEqualTo(new HelpText(USAGE
                         + "\npositional arguments:\n  {create-table,delete-table,list-tables}\n\noptions:\n"
                         + "  -h, --help            show this help message and exit\n"));
     }
 
     @Test
     void helpOfASubcommand() {
-        assertThat(parse("create-table -h")).isEqualTo(new Help("""
+        assertThat(parse("create-table -h")).isEqualTo(new HelpText("""
                 usage: lynk create-table [-h] table_name
 
                 positional arguments:
@@ -47,7 +47,7 @@ class LynkArgumentsTest {
                 options:
                   -h, --help  show this help message and exit
                 """));
-        assertThat(parse("list-tables --help")).isEqualTo(new Help("""
+        assertThat(parse("list-tables --help")).isEqualTo(new HelpText("""
                 usage: lynk list-tables [-h]
 
                 options:
@@ -73,7 +73,7 @@ class LynkArgumentsTest {
                 "'' | the following arguments are required: {create-table,delete-table,list-tables}",
             })
     void errors(String line, String problem) {
-        assertThat(parse(line)).isEqualTo(new Wrong(USAGE + "lynk: error: " + problem + "\n"));
+        assertThat(parse(line)).isEqualTo(new UsageError(USAGE + "lynk: error: " + problem + "\n"));
     }
 
     @ParameterizedTest
@@ -88,7 +88,7 @@ class LynkArgumentsTest {
     void errorsOfASubcommand(String line, String problem, String operands) {
         String verb = line.split(" ", 2)[0];
         assertThat(parse(line))
-                .isEqualTo(new Wrong(
+                .isEqualTo(new UsageError(
                         "usage: lynk " + verb + " [-h]" + operands + "\nlynk " + verb + ": error: " + problem + "\n"));
     }
 }

@@ -1,9 +1,9 @@
 package io.claviger.cli.lynk;
 
 import io.claviger.ClavigerException;
-import io.claviger.cli.lynk.LynkArguments.Help;
-import io.claviger.cli.lynk.LynkArguments.Task;
-import io.claviger.cli.lynk.LynkArguments.Wrong;
+import io.claviger.cli.lynk.LynkArgumentParser.HelpText;
+import io.claviger.cli.lynk.LynkArgumentParser.Invocation;
+import io.claviger.cli.lynk.LynkArgumentParser.UsageError;
 import io.claviger.cli.process.OneLine;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
@@ -33,12 +33,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  *   <li>Without a sub-command, it prints its usage.
  * </ul>
  */
-public final class Lynk {
+public final class LynkCli {
     private static final int FAILED = 1;
     private static final int USAGE = 2;
 
     /** Connects to DynamoDB. Tests use their own implementation. */
-    interface Door {
+    interface DynamoConnector {
         /**
          * Opens the connection. <b>Blocks</b> for some seconds at most.
          *
@@ -47,53 +47,53 @@ public final class Lynk {
         DynamoTables open();
     }
 
-    private final Door door;
+    private final DynamoConnector connector;
     private final PrintStream out;
     private final PrintStream err;
 
-    Lynk(Door door, PrintStream out, PrintStream err) {
-        this.door = door;
+    LynkCli(DynamoConnector connector, PrintStream out, PrintStream err) {
+        this.connector = connector;
         this.out = out;
         this.err = err;
     }
 
     /** Runs the command and returns the exit status. <b>Blocks</b> until the command is done. */
     public static int run(String... args) {
-        Door door = () -> DynamoTables.builder()
+        DynamoConnector connector = () -> DynamoTables.builder()
                 .warnings(line -> System.err.println("lynk: WARNING: " + OneLine.of(line)))
                 .open();
-        return new Lynk(door, System.out, System.err).execute(args);
+        return new LynkCli(connector, System.out, System.err).execute(args);
     }
 
     int execute(String... args) {
-        LynkArguments.Meaning meaning = LynkArguments.parse(args);
-        if (meaning instanceof Help help) {
+        LynkArgumentParser.ParsedCommandLine parsed = LynkArgumentParser.parse(args);
+        if (parsed instanceof HelpText help) {
             out.print(help.text());
             out.flush();
             return 0;
         }
-        if (meaning instanceof Wrong wrong) {
+        if (parsed instanceof UsageError wrong) {
             err.print(wrong.text());
             return USAGE;
         }
-        try (DynamoTables tables = door.open()) {
-            perform((Task) meaning, tables);
+        try (DynamoTables tables = connector.open()) {
+            perform((Invocation) parsed, tables);
             return 0;
         } catch (ClavigerException | IllegalArgumentException e) {
             out.flush();
-            complain(String.valueOf(e.getMessage()));
+            printError(String.valueOf(e.getMessage()));
             return FAILED;
         }
     }
 
-    private void complain(String line) {
+    private void printError(String line) {
         err.println("lynk: " + OneLine.of(line));
     }
 
-    private void perform(Task task, DynamoTables tables) {
-        switch (task.verb()) {
-            case CREATE_TABLE -> create(task.table(), tables);
-            case DELETE_TABLE -> delete(task.table(), tables);
+    private void perform(Invocation invocation, DynamoTables tables) {
+        switch (invocation.verb()) {
+            case CREATE_TABLE -> create(invocation.table(), tables);
+            case DELETE_TABLE -> delete(invocation.table(), tables);
             case LIST_TABLES -> list(tables);
         }
         out.flush();
@@ -102,59 +102,59 @@ public final class Lynk {
     private void create(String table, DynamoTables tables) {
         TableOptions options = TableOptions.of(DynamoLayout.LYNK);
         if (!tables.exists(table)) {
-            say("Creating table " + table);
+            printLine("Creating table " + table);
             TableCreation outcome = tables.create(table, options);
-            say("Created");
-            tell(outcome);
+            printLine("Created");
+            printOutcome(outcome);
             return;
         }
-        say("Table " + table + " already exists.");
+        printLine("Table " + table + " already exists.");
         try {
-            tell(tables.create(table, options));
+            printOutcome(tables.create(table, options));
         } catch (ClavigerException e) {
             // For the original, it is enough that the table exists. So this failure does not change the exit status.
-            complain(String.valueOf(e.getMessage()));
+            printError(String.valueOf(e.getMessage()));
         }
     }
 
-    private void tell(TableCreation outcome) {
+    private void printOutcome(TableCreation outcome) {
         if (outcome instanceof TableCreation.Created created) {
-            created.shortcomings().forEach(this::complain);
+            created.shortcomings().forEach(this::printError);
         } else if (outcome instanceof TableCreation.Existed existed) {
-            existed.shortcomings().forEach(this::complain);
+            existed.shortcomings().forEach(this::printError);
         } else {
-            complain(((TableCreation.Unfit) outcome).reason() + "; it was left as it is");
+            printError(((TableCreation.Unfit) outcome).reason() + "; it was left as it is");
         }
     }
 
     private void delete(String table, DynamoTables tables) {
         if (!tables.exists(table)) {
-            say("Table " + table + " does not exist.");
+            printLine("Table " + table + " does not exist.");
             return;
         }
-        say("Deleting table " + table);
+        printLine("Deleting table " + table);
         tables.delete(table);
-        say("Deleted");
+        printLine("Deleted");
     }
 
     private void list(DynamoTables tables) {
         AtomicInteger unread = new AtomicInteger();
         tables.forEach(table -> {
             if (table.lynk()) {
-                say(table.name());
+                printLine(table.name());
             } else if (table.tags() != TableEntry.Tags.READ) {
                 unread.incrementAndGet();
             }
         });
         if (unread.get() > 0) {
-            complain(
+            printError(
                     "the tags of " + unread + (unread.get() == 1 ? " table" : " tables")
                             + " could not be read, for want of the permissions dynamodb:DescribeTable and "
                             + "dynamodb:ListTagsOfResource or since this service has none; lock tables among them are missing here");
         }
     }
 
-    private void say(String line) {
+    private void printLine(String line) {
         out.println(line);
         // The user must see the line before a long request starts.
         out.flush();

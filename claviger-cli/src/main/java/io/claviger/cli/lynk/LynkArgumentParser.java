@@ -7,11 +7,11 @@ import java.util.Optional;
 
 /**
  * Reads the command line of {@code lynk} as Python's argparse does for the original. It has a sub-command, and the name
- * of a table if the sub-command needs one. {@code -h} prints the help at either place.
+ * of a table if the sub-command needs one. {@code -h} prints the help at either position.
  */
-final class LynkArguments {
+final class LynkArgumentParser {
     /** A sub-command. */
-    enum Verb {
+    enum Subcommand {
         CREATE_TABLE("create-table", true),
         DELETE_TABLE("delete-table", true),
         LIST_TABLES("list-tables", false);
@@ -19,7 +19,7 @@ final class LynkArguments {
         private final String word;
         private final boolean takesName;
 
-        Verb(String word, boolean takesName) {
+        Subcommand(String word, boolean takesName) {
             this.word = word;
             this.takesName = takesName;
         }
@@ -39,24 +39,24 @@ final class LynkArguments {
     private static final String HELP = USAGE + "\npositional arguments:\n  " + CHOICES
             + "\n\noptions:\n  -h, --help            show this help message and exit\n";
 
-    private LynkArguments() {}
+    private LynkArgumentParser() {}
 
-    /** The meaning of a command line. */
-    sealed interface Meaning {}
+    /** The result of parsing a command line. */
+    sealed interface ParsedCommandLine {}
 
     /** A sub-command to run. The table is empty for {@code list-tables}. */
-    record Task(Verb verb, String table) implements Meaning {}
+    record Invocation(Subcommand verb, String table) implements ParsedCommandLine {}
 
     /** A text for standard output. The exit status is 0. */
-    record Help(String text) implements Meaning {}
+    record HelpText(String text) implements ParsedCommandLine {}
 
     /** A text for standard error. The exit status is 2. */
-    record Wrong(String text) implements Meaning {}
+    record UsageError(String text) implements ParsedCommandLine {}
 
-    static Meaning parse(String... args) {
+    static ParsedCommandLine parse(String... args) {
         List<String> unknown = new ArrayList<>();
         for (int i = 0; i < args.length; i++) {
-            Optional<Meaning> help = help(args[i], HELP, USAGE, "lynk");
+            Optional<ParsedCommandLine> help = help(args[i], HELP, USAGE, "lynk");
             if (help.isPresent()) {
                 return help.get();
             }
@@ -64,12 +64,12 @@ final class LynkArguments {
                 unknown.add(args[i]);
                 continue;
             }
-            for (Verb verb : Verb.values()) {
+            for (Subcommand verb : Subcommand.values()) {
                 if (verb.word.equals(args[i])) {
                     return parse(verb, List.of(args).subList(i + 1, args.length), unknown);
                 }
             }
-            return wrong(
+            return usageError(
                     USAGE,
                     "lynk",
                     "argument " + CHOICES + ": invalid choice: '" + OneLine.of(args[i])
@@ -77,11 +77,11 @@ final class LynkArguments {
         }
         // Without a sub-command, the original fails with a stack trace.
         return unknown.isEmpty()
-                ? wrong(USAGE, "lynk", "the following arguments are required: " + CHOICES)
+                ? usageError(USAGE, "lynk", "the following arguments are required: " + CHOICES)
                 : unrecognized(unknown);
     }
 
-    private static Meaning parse(Verb verb, List<String> args, List<String> unknown) {
+    private static ParsedCommandLine parse(Subcommand verb, List<String> args, List<String> unknown) {
         List<String> operands = new ArrayList<>();
         boolean onlyOperands = false;
         for (String arg : args) {
@@ -90,7 +90,7 @@ final class LynkArguments {
                 continue;
             }
             if (!onlyOperands) {
-                Optional<Meaning> help = help(arg, verb.help(), verb.usage(), "lynk " + verb.word);
+                Optional<ParsedCommandLine> help = help(arg, verb.help(), verb.usage(), "lynk " + verb.word);
                 if (help.isPresent()) {
                     return help.get();
                 }
@@ -103,16 +103,16 @@ final class LynkArguments {
             }
         }
         if (verb.takesName && operands.isEmpty()) {
-            return wrong(verb.usage(), "lynk " + verb.word, "the following arguments are required: table_name");
+            return usageError(verb.usage(), "lynk " + verb.word, "the following arguments are required: table_name");
         }
-        return unknown.isEmpty() ? new Task(verb, verb.takesName ? operands.get(0) : "") : unrecognized(unknown);
+        return unknown.isEmpty() ? new Invocation(verb, verb.takesName ? operands.get(0) : "") : unrecognized(unknown);
     }
 
-    private static Meaning unrecognized(List<String> unknown) {
-        return wrong(USAGE, "lynk", "unrecognized arguments: " + OneLine.of(String.join(" ", unknown)));
+    private static ParsedCommandLine unrecognized(List<String> unknown) {
+        return usageError(USAGE, "lynk", "unrecognized arguments: " + OneLine.of(String.join(" ", unknown)));
     }
 
-    private static Optional<Meaning> help(String arg, String text, String usage, String program) {
+    private static Optional<ParsedCommandLine> help(String arg, String text, String usage, String program) {
         int equals = arg.indexOf('=');
         String name = equals < 0 ? arg : arg.substring(0, equals);
         boolean isLong = name.length() > 2 && "--help".startsWith(name);
@@ -121,18 +121,18 @@ final class LynkArguments {
         }
         String attached = isLong ? (equals < 0 ? "" : arg.substring(equals + 1)) : arg.substring(2);
         if ((isLong && equals < 0) || arg.equals("-h")) {
-            return Optional.of(new Help(text));
+            return Optional.of(new HelpText(text));
         }
         String shown = !isLong && attached.startsWith("=") ? attached.substring(1) : attached;
         return Optional.of(
-                wrong(usage, program, "argument -h/--help: ignored explicit argument '" + OneLine.of(shown) + "'"));
+                usageError(usage, program, "argument -h/--help: ignored explicit argument '" + OneLine.of(shown) + "'"));
     }
 
     private static boolean isOption(String arg) {
         return arg.length() > 1 && arg.charAt(0) == '-' && !arg.matches("-\\d+|-\\d*\\.\\d+") && arg.indexOf(' ') < 0;
     }
 
-    private static Meaning wrong(String usage, String program, String problem) {
-        return new Wrong(usage + program + ": error: " + problem + "\n");
+    private static ParsedCommandLine usageError(String usage, String program, String problem) {
+        return new UsageError(usage + program + ": error: " + problem + "\n");
     }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests each sub-command of {@code lynk} on an emulated DynamoDB. */
 @Tag("full") // starts programs in each test
-class LynkE2eTest {
+class LynkCliE2eTest {
     private static final AtomicInteger TABLES = new AtomicInteger();
 
     private final String table = "lynk-" + TABLES.incrementAndGet();
@@ -35,7 +35,7 @@ class LynkE2eTest {
     private static Result lynk(URI endpoint, String... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        int status = new Lynk(
+        int status = new LynkCli(
                         () -> tables(endpoint),
                         new PrintStream(out, true, StandardCharsets.UTF_8),
                         new PrintStream(err, true, StandardCharsets.UTF_8))
