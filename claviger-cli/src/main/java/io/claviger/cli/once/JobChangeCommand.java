@@ -7,7 +7,7 @@ import io.claviger.cli.output.LockWords;
 import java.util.List;
 
 /** Base class of the commands that change the records of one job. */
-abstract class JobChangeCommand extends RunsCommand {
+abstract class JobChangeCommand extends JobRunsCommand {
     @Argument(label = "NAME")
     private String jobName = "";
 

@@ -16,7 +16,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code claviger once check}: says which jobs are overdue or have failed. */
+/** {@code claviger once check}: reports which jobs are overdue or have failed. */
 @Command(
         name = "check",
         header = {
@@ -36,7 +36,7 @@ import java.util.Optional;
             "found, 123 refused, 125 no server. With --on-change: 0 COMMAND has succeeded",
             "or was not needed, 1 it has failed, 123 or 125 refused."
         })
-final class OnceCheckCommand extends RunsCommand {
+final class OnceCheckCommand extends JobRunsCommand {
     private static final String ON_CHANGE = "--on-change";
     private static final String LOCK_PREFIX = "--lock-prefix";
 
@@ -44,11 +44,11 @@ final class OnceCheckCommand extends RunsCommand {
     private Optional<Duration> within = Optional.empty();
 
     @OptionGroup
-    private final Notifying notifying = new Notifying();
+    private final NotifyOptions notifyOptions = new NotifyOptions();
 
     /** With a variable, every check would be silent and end with 0. */
     @CommandLineOnly
-    static final class Notifying {
+    static final class NotifyOptions {
         @Option(
                 name = ON_CHANGE,
                 label = "COMMAND",
@@ -75,31 +75,31 @@ final class OnceCheckCommand extends RunsCommand {
     @Override
     protected int run() throws InterruptedException {
         names.forEach(name -> LockNameValidator.check(List.of(name)));
-        if (prometheus && (format.json || notifying.command.isPresent())) {
+        if (prometheus && (format.json || notifyOptions.command.isPresent())) {
             throw new BadOptionException(
                     "--prometheus", "cannot be combined with " + (format.json ? "--json" : ON_CHANGE));
         }
         if (within.filter(Duration::isZero).isPresent()) {
             throw new BadOptionException("--within", "0 is too short. Write a time such as 26h");
         }
-        if (notifying.command.isPresent()) {
-            return notifyChanges(notifying.command.get());
+        if (notifyOptions.command.isPresent()) {
+            return notifyChanges(notifyOptions.command.get());
         }
-        if (notifying.lockPrefix.isPresent()) {
+        if (notifyOptions.lockPrefix.isPresent()) {
             throw new BadOptionException(LOCK_PREFIX, "needs " + ON_CHANGE + " as well");
         }
         return withRuns(runs -> {
-            List<CheckedJob> jobs = check(runs, Instant.now());
+            List<JobCheckResult> jobs = check(runs, Instant.now());
             try {
                 print(jobs);
             } catch (Table.OutputClosedException closed) {
-                // The status must tell the result, even if nothing reads the lines.
+                // The status must indicate the result, even if nothing reads the lines.
             }
             if (jobs.isEmpty()) {
-                printError(Notifier.NO_JOB);
+                printError(JobAlertNotifier.NO_JOB);
                 return NOTHING;
             }
-            return jobs.stream().anyMatch(CheckedJob::needsAttention) ? NOTHING : 0;
+            return jobs.stream().anyMatch(JobCheckResult::needsAttention) ? NOTHING : 0;
         });
     }
 
@@ -107,43 +107,43 @@ final class OnceCheckCommand extends RunsCommand {
         if (command.isBlank()) {
             throw new BadOptionException(ON_CHANGE, "is empty. Write a command such as 'mail -s Jobs ops@example.org'");
         }
-        Notifier.Subscription subscription = new Notifier.Subscription(
+        JobAlertNotifier.AlertSubscription subscription = new JobAlertNotifier.AlertSubscription(
                 command,
                 names.stream().sorted().distinct().toList(),
                 within,
                 format.json,
-                notifying.lockPrefix.orElse("once-check/"));
-        return new Notifier(subscription, connection(), context, this::printError).run(this::check);
+                notifyOptions.lockPrefix.orElse("once-check/"));
+        return new JobAlertNotifier(subscription, connection(), context, this::printError).run(this::check);
     }
 
-    private List<CheckedJob> check(JobRuns runs, Instant now) {
+    private List<JobCheckResult> check(JobRuns runs, Instant now) {
         if (names.isEmpty()) {
             return runs.check(now).stream()
-                    .map(job -> CheckedJob.of(job, within, now))
+                    .map(job -> JobCheckResult.of(job, within, now))
                     .toList();
         }
         return names.stream()
                 .distinct()
                 .map(name -> runs.check(name, now)
-                        .map(job -> CheckedJob.of(job, within, now))
+                        .map(job -> JobCheckResult.of(job, within, now))
                         .orElseGet(() -> {
                             literal.check(name);
-                            return CheckedJob.missing(name, "no run is recorded under this name");
+                            return JobCheckResult.missing(name, "no run is recorded under this name");
                         }))
                 .toList();
     }
 
-    private void print(List<CheckedJob> jobs) {
+    private void print(List<JobCheckResult> jobs) {
         if (prometheus) {
-            JobMetricsText.print(
+            JobMetricsPrinter.print(
                     out(),
                     jobs.stream().flatMap(job -> job.status().stream()).toList(),
                     jobs.stream()
                             .filter(job -> job.status().isEmpty())
-                            .map(CheckedJob::name)
+                            .map(JobCheckResult::name)
                             .toList());
         } else {
-            CheckedJob.print(out(), jobs, format.json);
+            JobCheckResult.print(out(), jobs, format.json);
         }
     }
 }

@@ -31,11 +31,11 @@ final class OnceForgetCommand extends JobChangeCommand {
     private Optional<String> key = Optional.empty();
 
     @OptionGroup
-    private final Scope scope = new Scope();
+    private final AllRunsOption scope = new AllRunsOption();
 
     /** A variable must not widen a deletion. */
     @CommandLineOnly
-    static final class Scope {
+    static final class AllRunsOption {
         @Option(name = "--all", description = "forget all runs of the job")
         boolean all;
     }

@@ -30,7 +30,7 @@ import java.util.Optional;
         },
         usage = "claviger once ls [options] [PREFIX]",
         footer = "Exit status: 0 done, 123 refused, 125 no server.")
-final class OnceListCommand extends RunsCommand {
+final class OnceListCommand extends JobRunsCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("NAME", Align.CUT),
             new Column("KEY", Align.LEFT),

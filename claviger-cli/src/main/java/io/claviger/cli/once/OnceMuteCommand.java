@@ -26,11 +26,11 @@ import java.util.Optional;
 final class OnceMuteCommand extends JobChangeCommand {
 
     @OptionGroup
-    private final Length length = new Length();
+    private final MuteDurationOption length = new MuteDurationOption();
 
     /** A variable must not decide how long an alert is silent. */
     @CommandLineOnly
-    static final class Length {
+    static final class MuteDurationOption {
         @Option(name = "--for", label = "2d", description = "the time from now; 0 ends the mute")
         Optional<Duration> time = Optional.empty();
     }

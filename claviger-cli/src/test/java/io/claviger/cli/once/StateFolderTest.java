@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 class StateFolderTest {
     @Test
     void O25_withoutHome_theAccountHasTheFolder() {
-        assertThat(Notifier.stateFolder(Map.of(), "/root")).contains(Path.of("/root/.local/state"));
-        assertThat(Notifier.stateFolder(Map.of("HOME", "/home/a"), "/root")).contains(Path.of("/home/a/.local/state"));
-        assertThat(Notifier.stateFolder(Map.of("HOME", "/home/a", "XDG_STATE_HOME", "/state"), "/root"))
+        assertThat(JobAlertNotifier.stateFolder(Map.of(), "/root")).contains(Path.of("/root/.local/state"));
+        assertThat(JobAlertNotifier.stateFolder(Map.of("HOME", "/home/a"), "/root")).contains(Path.of("/home/a/.local/state"));
+        assertThat(JobAlertNotifier.stateFolder(Map.of("HOME", "/home/a", "XDG_STATE_HOME", "/state"), "/root"))
                 .contains(Path.of("/state"));
-        assertThat(Notifier.stateFolder(Map.of(), "?")).isEmpty();
+        assertThat(JobAlertNotifier.stateFolder(Map.of(), "?")).isEmpty();
     }
 }

@@ -30,10 +30,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * One call of {@code once check --on-change} (SPEC O25). Under a lock, it checks the jobs, passes the changes to the
- * command, and only then records them. So many hosts send one message, and a failed command is repeated.
+ * Notifies a user's command of jobs that have failed or recovered, in one call of {@code once check --on-change} (SPEC
+ * O25). Under a lock, it checks the jobs, passes the changes to the command, and only then records them. So many hosts
+ * send one message, and a failed command is repeated.
  */
-final class Notifier {
+final class JobAlertNotifier {
     static final String NO_JOB =
             "no periodic job was found. Check the server's URL and your permissions, or name a job";
 
@@ -50,29 +51,29 @@ final class Notifier {
     private static final int FAILED = 1;
 
     /** The calls with equal values share their messages. */
-    record Subscription(
+    record AlertSubscription(
             String command, List<String> names, Optional<Duration> within, boolean asJson, String lockPrefix) {
         String id() {
             Stream<String> options =
                     Stream.of(command, within.map(Duration::toString).orElse(""), "" + asJson);
-            return Reported.digest(Stream.concat(options, names.stream()).toList());
+            return ReportedAlertStore.digest(Stream.concat(options, names.stream()).toList());
         }
     }
 
-    private final Subscription subscription;
+    private final AlertSubscription subscription;
     private final ConnectionSettings connection;
     private final CliContext context;
-    private final Consumer<String> say;
+    private final Consumer<String> reporter;
 
-    Notifier(Subscription subscription, ConnectionSettings connection, CliContext context, Consumer<String> say) {
+    JobAlertNotifier(AlertSubscription subscription, ConnectionSettings connection, CliContext context, Consumer<String> reporter) {
         this.subscription = subscription;
         this.connection = connection;
         this.context = context;
-        this.say = say;
+        this.reporter = reporter;
     }
 
     /** Returns the exit status. */
-    int run(BiFunction<JobRuns, Instant, List<CheckedJob>> check) throws InterruptedException {
+    int run(BiFunction<JobRuns, Instant, List<JobCheckResult>> check) throws InterruptedException {
         try (LockClient client = context.clientFactory().open(connection)) {
             JobRuns runs = JobRuns.of(client);
             String name = subscription.lockPrefix() + subscription.id();
@@ -82,7 +83,7 @@ final class Notifier {
                             () -> new RejectedException("the lock '" + name + "' of this check is still taken after "
                                     + Durations.format(LOCK_WAIT) + ". See: claviger ls"));
             try {
-                Reported reported = new Reported(client, lease);
+                ReportedAlertStore reported = new ReportedAlertStore(client, lease);
                 return reportChanges(reported, check.apply(runs, reported.now()));
             } finally {
                 lease.closeUnused();
@@ -92,24 +93,24 @@ final class Notifier {
         } catch (ClavigerException failed) {
             int status = reportOutage(failed);
             if (failed instanceof RejectedException refusal) {
-                // This does not pass by itself, and no change of a job is reported until it does.
-                say.accept(TerminalText.of(String.valueOf(refusal.getMessage())));
+                // This failure is permanent, and no change of a job is reported until it is fixed.
+                reporter.accept(TerminalText.of(String.valueOf(refusal.getMessage())));
                 return ExitCodes.of(refusal);
             }
             return status;
         }
     }
 
-    private int reportChanges(Reported reported, List<CheckedJob> found) throws InterruptedException {
-        List<CheckedJob> lines = new ArrayList<>(found);
+    private int reportChanges(ReportedAlertStore reported, List<JobCheckResult> found) throws InterruptedException {
+        List<JobCheckResult> lines = new ArrayList<>(found);
         lines.add(
-                found.isEmpty() ? CheckedJob.missing(ALL_JOBS, NO_JOB) : CheckedJob.fine(ALL_JOBS, "a job was found"));
-        List<CheckedJob> changes = new ArrayList<>(reported.update(lines));
+                found.isEmpty() ? JobCheckResult.missing(ALL_JOBS, NO_JOB) : JobCheckResult.fine(ALL_JOBS, "a job was found"));
+        List<JobCheckResult> changes = new ArrayList<>(reported.update(lines));
         reported.requireRoom();
         Optional<Path> outage = outageFile().filter(Files::exists);
         outage.ifPresent(file -> changes.add(
                 0,
-                CheckedJob.fine(
+                JobCheckResult.fine(
                         STORE,
                         ClientLabel.host() + " reaches " + connection.backend().describe() + " again")));
         if (!changes.isEmpty() && !send(changes)) {
@@ -132,7 +133,7 @@ final class Notifier {
             return 0;
         }
         String details = ClientLabel.host() + " cannot check the jobs: " + failure.getMessage();
-        if (!send(List.of(new CheckedJob(STORE, "unreachable", Optional.empty(), details)))) {
+        if (!send(List.of(new JobCheckResult(STORE, "unreachable", Optional.empty(), details)))) {
             return FAILED;
         }
         try {
@@ -146,7 +147,7 @@ final class Notifier {
     }
 
     private int notRemembered(String why) {
-        say.accept("this host cannot remember its message about the store, and will repeat it: " + TerminalText.of(why)
+        reporter.accept("this host cannot remember its message about the store, and will repeat it: " + TerminalText.of(why)
                 + ". Set XDG_STATE_HOME to a directory that this user can write");
         return FAILED;
     }
@@ -159,7 +160,7 @@ final class Notifier {
                 connection.backend().describe()));
         connection.options().secretFiles().forEach(file -> parts.add(file.toString()));
         return stateFolder(context.environment(), System.getProperty("user.home", ""))
-                .map(state -> state.resolve("claviger-check").resolve(Reported.digest(parts)));
+                .map(state -> state.resolve("claviger-check").resolve(ReportedAlertStore.digest(parts)));
     }
 
     /** A service of systemd has no {@code HOME}, unless it names a user. */
@@ -174,11 +175,11 @@ final class Notifier {
         return name.startsWith("/") ? Optional.of(Path.of(name)) : Optional.empty();
     }
 
-    private boolean send(List<CheckedJob> changes) throws InterruptedException {
+    private boolean send(List<JobCheckResult> changes) throws InterruptedException {
         StringWriter text = new StringWriter();
-        CheckedJob.print(new PrintWriter(text), changes, subscription.asJson());
+        JobCheckResult.print(new PrintWriter(text), changes, subscription.asJson());
         Optional<String> failure = ShellCommand.run(subscription.command(), text.toString(), COMMAND_LIMIT);
-        failure.ifPresent(why -> say.accept(
+        failure.ifPresent(why -> reporter.accept(
                 "the command of --on-change " + TerminalText.of(why) + ". The next check repeats the message"));
         return failure.isEmpty();
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state the word of a {@link JobStatus.State}, or another one for a line without a status
  */
-record CheckedJob(String name, String state, Optional<JobStatus> status, String details) {
+record JobCheckResult(String name, String state, Optional<JobStatus> status, String details) {
     private static final String OK = JobStatus.State.OK.word();
     private static final List<Column> COLUMNS = List.of(
             new Column("JOB", Align.LEFT),
@@ -31,16 +31,16 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
             new Column("LAST SUCCESS", Align.LEFT),
             new Column("DETAILS", Align.LEFT));
 
-    static CheckedJob missing(String name, String details) {
-        return new CheckedJob(name, "missing", Optional.empty(), details);
+    static JobCheckResult missing(String name, String details) {
+        return new JobCheckResult(name, "missing", Optional.empty(), details);
     }
 
-    static CheckedJob fine(String name, String details) {
-        return new CheckedJob(name, OK, Optional.empty(), details);
+    static JobCheckResult fine(String name, String details) {
+        return new JobCheckResult(name, OK, Optional.empty(), details);
     }
 
     /** @param within the time within which the job must have succeeded */
-    static CheckedJob of(JobStatus job, Optional<Duration> within, Instant now) {
+    static JobCheckResult of(JobStatus job, Optional<Duration> within, Instant now) {
         JobStatus demanded = within.map(time -> job.within(time, now)).orElse(job);
         List<String> parts = new ArrayList<>();
         job.mutedUntil().ifPresent(end -> parts.add("until " + utc(end)));
@@ -55,8 +55,8 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
                 .filter(start -> job.openStart().isEmpty())
                 .flatMap(JobStatus.Start::failure)
                 .ifPresent(parts::add);
-        misfit(job).ifPresent(parts::add);
-        return new CheckedJob(job.name(), demanded.state().word(), Optional.of(demanded), String.join("; ", parts));
+        describeOffScheduleStarts(job).ifPresent(parts::add);
+        return new JobCheckResult(job.name(), demanded.state().word(), Optional.of(demanded), String.join("; ", parts));
     }
 
     boolean needsAttention() {
@@ -67,9 +67,9 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
         return status.flatMap(JobStatus::mutedUntil).isPresent();
     }
 
-    /** Returns the line for a recovery. The state {@code muted} would not tell it. */
-    CheckedJob recovered() {
-        return isMuted() ? new CheckedJob(name, state, status, "it has recovered, and is muted " + details) : this;
+    /** Returns the line for a recovery. The state {@code muted} would not show the recovery. */
+    JobCheckResult recovered() {
+        return isMuted() ? new JobCheckResult(name, state, status, "it has recovered, and is muted " + details) : this;
     }
 
     private static Optional<String> state(JobStatus job, Instant now) {
@@ -103,7 +103,7 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
     }
 
     /** Describes the starts that do not fit the schedule. A host that catches up also starts late, so they are no fault. */
-    private static Optional<String> misfit(JobStatus job) {
+    private static Optional<String> describeOffScheduleStarts(JobStatus job) {
         JobRun run = job.lastRun();
         return job.idleStarts()
                 .map(idle -> LockWords.counted(idle.count(), "start") + " since then did nothing, the last at "
@@ -120,7 +120,7 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
     }
 
     private static String utc(Instant time) {
-        return RunsCommand.minute(time) + " UTC";
+        return JobRunsCommand.minute(time) + " UTC";
     }
 
     private static String age(Instant time, Instant now) {
@@ -128,16 +128,16 @@ record CheckedJob(String name, String state, Optional<JobStatus> status, String 
     }
 
     /** Prints a table for people, or JSON. */
-    static void print(PrintWriter out, List<CheckedJob> jobs, boolean asJson) {
+    static void print(PrintWriter out, List<JobCheckResult> jobs, boolean asJson) {
         if (asJson) {
             Json.printList(out, "jobs", list -> jobs.forEach(job -> list.accept(job.json())));
             return;
         }
         Table table = new Table(COLUMNS, Table.UNLIMITED);
-        for (CheckedJob job : jobs) {
+        for (JobCheckResult job : jobs) {
             String success = job.status
                     .flatMap(JobStatus::lastSuccess)
-                    .map(RunsCommand::minute)
+                    .map(JobRunsCommand::minute)
                     .orElse("-");
             table.add(out, List.of(job.name, job.isMuted() ? "muted" : job.state, success, job.details));
         }

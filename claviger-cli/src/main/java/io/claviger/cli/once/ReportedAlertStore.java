@@ -22,12 +22,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The jobs whose trouble {@code once check --on-change} has reported. Not thread-safe.
+ * Stores the jobs whose problems {@code once check --on-change} has reported. Not thread-safe.
  *
  * <p>Their records belong to the lock of the check, so the role {@code lock} suffices. They have digests instead of
  * names, and are divided into parts, so that no number or length of names can exceed the size of a value.
  */
-final class Reported {
+final class ReportedAlertStore {
     private static final int FORMAT = 1;
     private static final String JOB = "job";
     private static final String TIME = "checked_ms";
@@ -56,7 +56,7 @@ final class Reported {
     private Instant now = Instant.now();
 
     /** Reads the records of the identity that holds the lock. */
-    Reported(LockClient client, Lease lease) {
+    ReportedAlertStore(LockClient client, Lease lease) {
         this.store = client.keyValues().ifHolding(lease);
         String identity = client.holders(lease.name()).stream()
                 .flatMap(holder -> IdentifiedLabel.parse(holder.label()).stream())
@@ -78,7 +78,7 @@ final class Reported {
             fields.all(JOB).stream()
                     .filter(job -> job.matches(".{" + 2 * DIGEST_LENGTH + "}" + MUTED + "?"))
                     .forEach(job -> before.put(job.substring(0, DIGEST_LENGTH), job.substring(DIGEST_LENGTH)));
-        } catch (IllegalArgumentException foreign) {
+        } catch (IllegalArgumentException unreadable) {
             // Its jobs are reported once more, and the record is replaced.
         }
     }
@@ -92,9 +92,9 @@ final class Reported {
      * Returns the jobs that have gone wrong, are still wrong after a mute, or have recovered. A retired job leaves
      * without a message.
      */
-    List<CheckedJob> update(List<CheckedJob> jobs) {
-        List<CheckedJob> changes = new ArrayList<>();
-        for (CheckedJob job : jobs) {
+    List<JobCheckResult> update(List<JobCheckResult> jobs) {
+        List<JobCheckResult> changes = new ArrayList<>();
+        for (JobCheckResult job : jobs) {
             String name = digest(List.of(job.name()));
             String success = digest(List.of(job.status()
                     .flatMap(JobStatus::lastSuccess)
@@ -114,7 +114,7 @@ final class Reported {
     }
 
     /** A new attempt is no recovery. But a job may be running at each check, so a new success is one. */
-    private static boolean hasRecovered(CheckedJob job, boolean hasNewSuccess) {
+    private static boolean hasRecovered(JobCheckResult job, boolean hasNewSuccess) {
         return job.state().equals(JobStatus.State.OK.word())
                 || (job.state().equals(JobStatus.State.RUNNING.word()) && hasNewSuccess);
     }

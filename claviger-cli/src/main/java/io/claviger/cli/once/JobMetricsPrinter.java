@@ -7,8 +7,8 @@ import java.io.PrintWriter;
 import java.util.List;
 
 /** Prints the metrics of jobs as a server has them, for the textfile collector of Prometheus's node exporter. */
-final class JobMetricsText {
-    private JobMetricsText() {}
+final class JobMetricsPrinter {
+    private JobMetricsPrinter() {}
 
     /** @param missing the names without a run, which count as overdue */
     static void print(PrintWriter out, List<JobStatus> jobs, List<String> missing) {

@@ -20,14 +20,14 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** Base class of the commands for runs. Opens the client, and turns failures into messages and exit statuses. */
-abstract class RunsCommand extends CliCommand {
+abstract class JobRunsCommand extends CliCommand {
     @OptionGroup
     private final ConnectionOptions connection = new ConnectionOptions();
 
     @OptionGroup
     final LiteralNameOption literal = new LiteralNameOption();
 
-    RunsCommand(CliContext context) {
+    JobRunsCommand(CliContext context) {
         super(context);
     }
 
@@ -42,9 +42,9 @@ abstract class RunsCommand extends CliCommand {
 
     /** Connects, and returns the exit status of the work. */
     final int withRuns(ToIntFunction<JobRuns> work) {
-        ConnectionSettings place = connection();
-        ConnectionSettings.ClientFactory opener = context.clientFactory();
-        try (LockClient client = onlyReads() ? opener.openReader(place) : opener.open(place)) {
+        ConnectionSettings settings = connection();
+        ConnectionSettings.ClientFactory clientFactory = context.clientFactory();
+        try (LockClient client = onlyReads() ? clientFactory.openReader(settings) : clientFactory.open(settings)) {
             try {
                 return work.applyAsInt(JobRuns.of(client));
             } catch (RejectedException refused) {
