@@ -18,15 +18,15 @@ import io.claviger.cli.command.GroupCommand;
 import io.claviger.cli.doctor.DoctorCommand;
 import io.claviger.cli.kv.KvCommand;
 import io.claviger.cli.once.OnceCommand;
-import io.claviger.cli.options.ArgumentRules;
+import io.claviger.cli.options.ArgumentPreprocessor;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
-import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Declarations;
-import io.claviger.cli.options.EnvironmentNames;
+import io.claviger.cli.options.CommandDefinition;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.CommandSpecFactory;
+import io.claviger.cli.options.EnvVariableChecker;
 import io.claviger.cli.options.OptionSources;
-import io.claviger.cli.options.StrayWords;
-import io.claviger.cli.options.Urls;
+import io.claviger.cli.options.MisplacedArgumentDetector;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.run.HoldCommand;
@@ -59,7 +59,7 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
 
 /** The command {@code claviger}. It only groups other commands. */
-@Command(
+@CommandDefinition(
         name = "claviger",
         header = {
             "Claviger runs a job on one machine at a time.",
@@ -144,14 +144,14 @@ final class ClavigerCommand extends GroupCommand {
 
     /** Returns the sub-commands that the arguments need. Reading the declarations of all would slow each start. */
     private static List<Map.Entry<String, Class<?>>> commandsFor(List<String> args) {
-        String name = args.isEmpty() ? "" : ArgumentRules.commandFirst(args).get(0);
+        String name = args.isEmpty() ? "" : ArgumentPreprocessor.commandFirst(args).get(0);
         for (Map.Entry<String, Class<?>> command : COMMANDS) {
             if (command.getKey().equals(name) && !NEED_ALL.contains(name)) {
-                Declarations.readAhead(command.getValue());
+                CommandSpecFactory.readAhead(command.getValue());
                 return List.of(command);
             }
         }
-        return args.size() == 1 && ArgumentRules.isVersion(name) ? List.of() : COMMANDS;
+        return args.size() == 1 && ArgumentPreprocessor.isVersion(name) ? List.of() : COMMANDS;
     }
 
     static CommandLine commandLine(CliContext context) {
@@ -160,22 +160,22 @@ final class ClavigerCommand extends GroupCommand {
 
     private static CommandLine commandLine(CliContext context, List<Map.Entry<String, Class<?>>> commands) {
         Function<Class<?>, Object> factory = type -> create(type, context);
-        CommandSpec root = Declarations.ofCommand(ClavigerCommand.class, factory)
-                .addOption(OptionSpec.builder(ArgumentRules.VERSION)
+        CommandSpec root = CommandSpecFactory.ofCommand(ClavigerCommand.class, factory)
+                .addOption(OptionSpec.builder(ArgumentPreprocessor.VERSION)
                         .versionHelp(true)
                         .build());
         CommandLine claviger = new CommandLine(root);
         for (Map.Entry<String, Class<?>> command : commands) {
             Class<?> type = command.getValue();
             // HelpCommand is picocli's, with picocli's annotations.
-            Object declared = type == HelpCommand.class ? type : Declarations.ofCommand(type, factory);
+            Object declared = type == HelpCommand.class ? type : CommandSpecFactory.ofCommand(type, factory);
             claviger.addSubcommand(command.getKey(), declared);
         }
         root.usageMessage().commandListHeading("");
         claviger.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ClavigerCommand::commandsByCategory);
-        complete(root, new ArgumentRules());
-        Converters.register(claviger);
-        Converters.registerFiles(claviger, context.environment());
+        complete(root, new ArgumentPreprocessor());
+        OptionConverters.register(claviger);
+        OptionConverters.registerFiles(claviger, context.environment());
         OptionSources sources = new OptionSources(context.environment(), context.folders());
         UsageErrors errors = new UsageErrors(sources);
         return claviger
@@ -223,7 +223,7 @@ final class ClavigerCommand extends GroupCommand {
     }
 
     /** Adds what all commands have in common. */
-    private static void complete(CommandSpec command, ArgumentRules rules) {
+    private static void complete(CommandSpec command, ArgumentPreprocessor rules) {
         command.preprocessor(rules);
         if (command.findOption("--help") == null) {
             command.addOption(OptionSpec.builder("-h", "--help", CommandHelp.ALL)
@@ -251,7 +251,7 @@ final class ClavigerCommand extends GroupCommand {
         CommandLine last = commands.get(commands.size() - 1);
         List<String> warnings = new ArrayList<>();
         try {
-            warnings.addAll(StrayWords.check(parsed, last.getCommandSpec()));
+            warnings.addAll(MisplacedArgumentDetector.check(parsed, last.getCommandSpec()));
         } catch (BadOptionException wrong) {
             throw new ExecutionException(last, "a word would be misread", wrong);
         }
@@ -259,7 +259,7 @@ final class ClavigerCommand extends GroupCommand {
         if (help != null) {
             return help;
         }
-        warnings.addAll(EnvironmentNames.ignored(context.environment(), last.getCommandSpec()));
+        warnings.addAll(EnvVariableChecker.ignored(context.environment(), last.getCommandSpec()));
         warnings.addAll(warnings(parsed.commandSpec(), context));
         warnings.addAll(sources.warnings());
         warnings.addAll(sources.placeholderWarnings(last.getCommandSpec()));
@@ -269,12 +269,12 @@ final class ClavigerCommand extends GroupCommand {
 
     private static List<String> warnings(CommandSpec claviger, CliContext context) {
         Map<String, String> environment = context.environment();
-        if (EnvironmentNames.warnings(environment, variables(claviger).toList()).isEmpty()) {
+        if (EnvVariableChecker.warnings(environment, variables(claviger).toList()).isEmpty()) {
             return List.of();
         }
         // There may be only the sub-command that runs. The variable can belong to another one.
         CommandSpec all = commandLine(context).getCommandSpec();
-        return EnvironmentNames.warnings(environment, variables(all).toList());
+        return EnvVariableChecker.warnings(environment, variables(all).toList());
     }
 
     private static Stream<String> variables(CommandSpec command) {
@@ -285,7 +285,7 @@ final class ClavigerCommand extends GroupCommand {
 
     private static void printError(CommandLine command, String line) {
         PrintWriter err = command.getErr();
-        err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(Urls.maskedIn(line)));
+        err.println(command.getCommandSpec().qualifiedName() + ": " + TerminalText.of(ConnectionUrls.maskedIn(line)));
         err.flush();
     }
 }

@@ -2,7 +2,7 @@ package io.claviger.cli;
 
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code claviger completion}: prints a script with which a shell completes commands and options. */
-@Command(
+@CommandDefinition(
         name = "completion",
         header = {
             "Print a completion script for bash, zsh or fish.",

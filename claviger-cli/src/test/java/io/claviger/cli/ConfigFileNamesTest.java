@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.LockClient;
-import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.ConfigFileReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class ConfigFileNamesTest {
                 connection -> LockClient.connect("local:"), "serve", "--config", file.toString(), "--print-config");
         assertThat(serve.status()).as(serve.err()).isZero();
         assertThat(serve.out().lines())
-                .contains(key + ": " + ConfigFile.yaml(start.resolve(name).toString()));
+                .contains(key + ": " + ConfigFileReader.yaml(start.resolve(name).toString()));
     }
 
     @ParameterizedTest

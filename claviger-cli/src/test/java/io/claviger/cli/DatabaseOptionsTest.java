@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ConnectionSettings;
-import io.claviger.cli.options.Urls;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.postgresql.PostgresSchema;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,13 +80,13 @@ class DatabaseOptionsTest {
         "postgres://db/shop?password=p&password-file=f, postgres://db/shop?password-file=f",
     })
     void aPrintedCommandKeepsAllButThePassword(String url, String printed) {
-        assertThat(Urls.withoutPassword(url)).isEqualTo(printed);
+        assertThat(ConnectionUrls.withoutPassword(url)).isEqualTo(printed);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"postgres", "postgres:7654", "postgres:7654,other", "jdbc:7654?label=a"})
     void aServerMayHaveTheNameOfAScheme(String url) {
-        assertThat(Urls.isDatabase(url)).isFalse();
+        assertThat(ConnectionUrls.isDatabase(url)).isFalse();
     }
 
     @ParameterizedTest

@@ -3,7 +3,7 @@ package io.claviger.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
-import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.cli.output.LockWords;
 import io.claviger.client.RemoteConfig;
 import io.claviger.dynamodb.DynamoConfig;
@@ -158,8 +158,8 @@ class ReadersPropertyTest {
         Path file = folder.resolve("server.yaml");
         Property.of(ReadersPropertyTest.class, PIECES.lists(0, 5)).check(RUNS / 2, pieces -> {
             String text = String.join("", pieces);
-            Files.writeString(file, "label: " + ConfigFile.yaml(text) + "\n");
-            assertThat(ConfigFile.read(file.toString(), List.of("label")).values())
+            Files.writeString(file, "label: " + ConfigFileReader.yaml(text) + "\n");
+            assertThat(ConfigFileReader.read(file.toString(), List.of("label")).values())
                     .singleElement()
                     .satisfies(value -> assertThat(value.text()).isEqualTo(text));
         });

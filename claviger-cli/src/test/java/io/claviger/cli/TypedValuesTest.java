@@ -6,7 +6,7 @@ import io.claviger.UnavailableException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ServerBackend;
-import io.claviger.cli.options.ConfigFile;
+import io.claviger.cli.options.ConfigFileReader;
 import io.claviger.client.RemoteConfig;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -173,7 +173,7 @@ class TypedValuesTest {
     @Test
     void aLiteralTildeWithDataStopsTheServer() throws Exception {
         assertThat(printConfig("data-dir: ~/data").out().lines())
-                .contains("data-dir: " + ConfigFile.yaml(home.resolve("data").toString()));
+                .contains("data-dir: " + ConfigFileReader.yaml(home.resolve("data").toString()));
         Path literal = Files.createDirectories(home.resolve(".config/claviger/~/data"));
         Files.createFile(literal.resolve("claviger.properties"));
         assertRefused(printConfig("data-dir: ~/data"), "'" + literal + "'", "'" + home.resolve("data") + "'");

@@ -3,7 +3,7 @@ package io.claviger.cli.access;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * {@code claviger access add}: adds an identity, or extends an existing one. Only a new password goes to standard
  * output.
  */
-@Command(
+@CommandDefinition(
         name = "add",
         header = {
             "Add an identity and print its password, or add to an identity.",

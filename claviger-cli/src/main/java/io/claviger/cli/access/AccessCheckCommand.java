@@ -3,7 +3,7 @@ package io.claviger.cli.access;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.DerivedNames;
@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger access check}: reports whether an identity has a role for a name. It decides as the server does. */
-@Command(
+@CommandDefinition(
         name = "check",
         header = {
             "Say whether an identity has a role for a name, and which line gives it.",

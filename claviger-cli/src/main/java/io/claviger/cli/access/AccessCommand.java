@@ -1,10 +1,10 @@
 package io.claviger.cli.access;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 
 /** {@code claviger access}: groups the commands for the access file. */
-@Command(
+@CommandDefinition(
         name = "access",
         header = {
             "Give teams and jobs their own passwords and permissions.",

@@ -6,7 +6,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** {@code claviger access ls}: lists the identities of a file, with a row for each pattern. */
-@Command(
+@CommandDefinition(
         name = "ls",
         header = {"List the identities, with their patterns and roles.", ""},
         usage = "claviger access ls [options]")

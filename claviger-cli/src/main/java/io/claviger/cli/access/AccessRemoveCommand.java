@@ -2,7 +2,7 @@ package io.claviger.cli.access;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** {@code claviger access remove}: removes an identity, or parts of it. If one part is missing, it removes none. */
-@Command(
+@CommandDefinition(
         name = "remove",
         header = {
             "Remove an identity, or some of its roles, credentials or limits.",

@@ -6,7 +6,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** {@code claviger ls}: lists the locks in use. */
-@Command(
+@CommandDefinition(
         name = "ls",
         header = {
             "List the locks in use, with their holders.",

@@ -3,7 +3,7 @@ package io.claviger.cli.admin;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
@@ -16,7 +16,7 @@ import io.claviger.internal.SessionIds;
 import java.util.List;
 
 /** {@code claviger sessions}: lists the sessions of clients that are connected or may reconnect. */
-@Command(
+@CommandDefinition(
         name = "sessions",
         header = {"List the clients that are connected or may still reconnect.", ""},
         usage = "claviger sessions [options]",

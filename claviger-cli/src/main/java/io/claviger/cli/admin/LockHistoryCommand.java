@@ -6,7 +6,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
@@ -26,7 +26,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** {@code claviger history}: lists what happened to the locks. */
-@Command(
+@CommandDefinition(
         name = "history",
         header = {
             "List what happened to the locks, the newest event last.",

@@ -1,7 +1,7 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.Table;
 import io.claviger.cli.output.Table.Align;
@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** {@code claviger show}: shows a lock with its holders and waiters. */
-@Command(
+@CommandDefinition(
         name = "show",
         header = {"Show all holders of a lock with their tokens, and all waiters.", "", "  claviger show db/migrate", ""
         },

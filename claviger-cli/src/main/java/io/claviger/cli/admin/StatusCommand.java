@@ -4,7 +4,7 @@ import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger status}: shows the version, the fronts and the counters of a server, or the state of a database. */
-@Command(
+@CommandDefinition(
         name = "status",
         header = {"Show a server's version, ports, connections and memory.", ""},
         description = "For a database, it shows the versions of PostgreSQL and of the schema, and the use of locks.",

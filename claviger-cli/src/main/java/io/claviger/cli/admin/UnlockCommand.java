@@ -6,7 +6,7 @@ import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger unlock}: revokes a lock from its holders. */
-@Command(
+@CommandDefinition(
         name = "unlock",
         header = {
             "Revoke a lock from its holder.",

@@ -1,7 +1,7 @@
 package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger why}: explains in sentences why a lock is not free. */
-@Command(
+@CommandDefinition(
         name = "why",
         header = {"Say who holds a lock, for how long, and who waits for it.", "", "  claviger why db/migrate", ""},
         usage = "claviger why [options] NAME")

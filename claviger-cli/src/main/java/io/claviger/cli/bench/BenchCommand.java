@@ -11,7 +11,7 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code claviger bench}: measures how fast a server handles the locks of this client. */
-@Command(
+@CommandDefinition(
         name = "bench",
         header = {
             "Measure how many locks a second a server grants to this host.",

@@ -1,10 +1,10 @@
 package io.claviger.cli.certs;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 
 /** {@code claviger certs}: groups the commands for certificates. */
-@Command(
+@CommandDefinition(
         name = "certs",
         header = {
             "Make certificates for servers and their clients.",

@@ -2,10 +2,10 @@ package io.claviger.cli.certs;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.ClientFiles;
-import io.claviger.cli.options.Command;
-import io.claviger.cli.options.ConfigFile;
-import io.claviger.cli.options.YamlNames;
+import io.claviger.cli.options.ClientConfigFiles;
+import io.claviger.cli.options.CommandDefinition;
+import io.claviger.cli.options.ConfigFileReader;
+import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.internal.ShellWords;
@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * {@code claviger certs init}: makes a CA, a certificate for servers and one for clients, a password, and the
  * configuration files that name them.
  */
-@Command(
+@CommandDefinition(
         name = "init",
         header = {
             "Make certificates, a password and configuration files.",
@@ -84,11 +84,11 @@ final class CertsInitCommand extends CertFilesCommand {
             create(folder.resolve(file.getKey()), file.getValue());
         }
         out().println("made certificates and configuration files in " + TerminalText.of(folder.toString()));
-        configure(YamlNames.in(folder, ServeCommand.FILE), SERVER_LINES);
+        configure(YamlFileLocator.in(folder, ServeCommand.FILE), SERVER_LINES);
         // The last file, because clients on this host use it at once.
-        configure(YamlNames.in(folder, ClientFiles.NAME), "url: " + ConfigFile.yaml(url()) + "\n" + CLIENT_LINES);
+        configure(YamlFileLocator.in(folder, ClientConfigFiles.NAME), "url: " + ConfigFileReader.yaml(url()) + "\n" + CLIENT_LINES);
         String home = context.environment().getOrDefault("HOME", "") + "/";
-        String config = ShellWords.word(YamlNames.in(folder, ServeCommand.FILE).toString());
+        String config = ShellWords.word(YamlFileLocator.in(folder, ServeCommand.FILE).toString());
         out().println("To start the server: claviger serve --config "
                 + (config.startsWith(home) ? "~/" + config.substring(home.length()) : config));
         return 0;

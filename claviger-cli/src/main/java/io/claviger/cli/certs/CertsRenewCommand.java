@@ -2,7 +2,7 @@ package io.claviger.cli.certs;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.tls.BadSecurityFileException;
 import io.claviger.tls.Pem;
@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** {@code claviger certs renew}: replaces the certificate of the servers. Clients trust the new one as well. */
-@Command(
+@CommandDefinition(
         name = "renew",
         header = {
             "Replace the certificate of the servers. Clients need no new files.",

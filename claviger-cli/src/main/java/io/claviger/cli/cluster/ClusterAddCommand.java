@@ -3,13 +3,13 @@ package io.claviger.cli.cluster;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster add}: adds a node to a cluster. */
-@Command(
+@CommandDefinition(
         name = "add",
         header = {"Add a node to the cluster.", ""},
         usage = "claviger cluster add [options] NODE=HOST:PORT",

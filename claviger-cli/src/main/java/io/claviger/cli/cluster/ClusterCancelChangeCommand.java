@@ -1,13 +1,13 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster cancel}: cancels a membership change. */
-@Command(
+@CommandDefinition(
         name = "cancel",
         header = {"Cancel a cluster add or replace that is under way.", ""},
         usage = "claviger cluster cancel [options]",

@@ -1,10 +1,10 @@
 package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 
 /** {@code claviger cluster}: groups the commands for the nodes of a cluster. */
-@Command(
+@CommandDefinition(
         name = "cluster",
         header = {
             "Show, add, replace and remove the nodes of a cluster.",

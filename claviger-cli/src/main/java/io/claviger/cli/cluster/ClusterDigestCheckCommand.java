@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** {@code claviger cluster check}: compares the states of the nodes. */
-@Command(
+@CommandDefinition(
         name = "check",
         header = {"Check that all nodes have the same locks, sessions and records.", ""},
         usage = "claviger cluster check [options]",

@@ -2,13 +2,13 @@ package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster lead}: moves the leadership to a node. */
-@Command(
+@CommandDefinition(
         name = "lead",
         header = {"Make a node the leader.", ""},
         usage = "claviger cluster lead [options] NODE",

@@ -2,13 +2,13 @@ package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster remove}: removes a node from a cluster. */
-@Command(
+@CommandDefinition(
         name = "remove",
         header = {"Remove a node from the cluster.", ""},
         usage = "claviger cluster remove [options] NODE",

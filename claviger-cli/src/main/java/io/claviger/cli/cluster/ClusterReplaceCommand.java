@@ -2,13 +2,13 @@ package io.claviger.cli.cluster;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
 
 /** {@code claviger cluster replace}: adds a node again after it has lost its data directory. */
-@Command(
+@CommandDefinition(
         name = "replace",
         header = {"Add a node to the cluster again after it has lost its disk.", ""},
         usage = "claviger cluster replace [options] NODE",

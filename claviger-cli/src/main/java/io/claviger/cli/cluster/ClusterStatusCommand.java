@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code claviger cluster status}: shows the nodes of a cluster. */
-@Command(
+@CommandDefinition(
         name = "status",
         header = {"Show the state of each node, and whether one more may stop.", ""},
         usage = "claviger cluster status [options]",

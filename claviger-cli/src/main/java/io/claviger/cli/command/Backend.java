@@ -2,7 +2,7 @@ package io.claviger.cli.command;
 
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Urls;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.internal.StrayCharacters;
 import java.util.Optional;
@@ -35,7 +35,7 @@ public abstract sealed class Backend permits ServerBackend, DatabaseBackend, Tab
         if (url.startsWith(TableBackend.SCHEME)) {
             return new TableBackend(typed, url);
         }
-        if (Urls.isDatabase(url)) {
+        if (ConnectionUrls.isDatabase(url)) {
             return new DatabaseBackend(typed, url);
         }
         if (HOST_ONLY.matcher(url).matches()) {
@@ -92,7 +92,7 @@ public abstract sealed class Backend permits ServerBackend, DatabaseBackend, Tab
 
     /** Names the backend for people, without a password. */
     public String describe() {
-        return Urls.masked(typed);
+        return ConnectionUrls.masked(typed);
     }
 
     /** Returns an error about {@code --url}, without its password. */

@@ -1,6 +1,6 @@
 package io.claviger.cli.command;
 
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.output.TerminalText;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -16,7 +16,7 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * Formats the help of a command: examples, usage, options in groups, exit status. A group is a class of options with a
- * {@link Heading}. The page of {@value #ALL} also has the rarely used groups and the description.
+ * {@link HelpHeading}. The page of {@value #ALL} also has the rarely used groups and the description.
  */
 public final class CommandHelp extends Help {
     public static final String ALL = "--help-all";
@@ -72,7 +72,7 @@ public final class CommandHelp extends Help {
             own.removeAll(mixin.options());
             addGroups(mixin, groups);
         }
-        Heading declared = spec.userObject().getClass().getAnnotation(Heading.class);
+        HelpHeading declared = spec.userObject().getClass().getAnnotation(HelpHeading.class);
         String heading = declared == null ? "Options" : declared.value();
         groups.computeIfAbsent(heading, none -> new ArrayList<>()).addAll(own);
     }

@@ -1,10 +1,10 @@
 package io.claviger.cli.command;
 
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 
 /** The page {@code claviger help connection}. It is a hidden command, so that picocli prints it like the others. */
-@Command(
+@CommandDefinition(
         name = ConnectionHelp.NAME,
         hidden = true,
         header = {

@@ -1,8 +1,8 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.Passwords;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The options of every command that uses a server. */
-@Heading(CommandHelp.CONNECTION)
+@HelpHeading(CommandHelp.CONNECTION)
 public final class ConnectionOptions {
     private static final int MAX_PASSWORD_FILE = 64 * 1024;
 
@@ -51,7 +51,7 @@ public final class ConnectionOptions {
     @Option(
             name = "--label",
             label = "TEXT",
-            converter = Converters.Word.class,
+            converter = OptionConverters.TrimmingConverter.class,
             description = "how others see this client, instead of user and host")
     Optional<String> label = Optional.empty();
 

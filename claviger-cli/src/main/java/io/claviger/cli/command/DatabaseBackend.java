@@ -3,7 +3,7 @@ package io.claviger.cli.command;
 import io.claviger.ClavigerException;
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Urls;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
@@ -71,7 +71,7 @@ public final class DatabaseBackend extends Backend {
     /** Keeps the query, which selects the user and the schema. */
     @Override
     String printedUrl() {
-        return Urls.withoutPassword(url());
+        return ConnectionUrls.withoutPassword(url());
     }
 
     /**
@@ -86,8 +86,8 @@ public final class DatabaseBackend extends Backend {
                 return Optional.empty();
             }
             String name = URLEncoder.encode(file.get().toRealPath().toString(), StandardCharsets.UTF_8);
-            return Optional.of(Urls.withOption(
-                    Urls.withoutPassword(url()),
+            return Optional.of(ConnectionUrls.withOption(
+                    ConnectionUrls.withoutPassword(url()),
                     "password-file",
                     name.replace("+", "%20").replace("%2F", "/")));
         } catch (IOException deleted) {

@@ -1,9 +1,9 @@
 package io.claviger.cli.command;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
-import io.claviger.cli.options.SuspectNames;
+import io.claviger.cli.options.SuspectNameDetector;
 import io.claviger.cli.output.LockWords;
 import java.util.function.BooleanSupplier;
 
@@ -11,9 +11,9 @@ import java.util.function.BooleanSupplier;
  * The option {@code --literal}, which turns off the checks for a mistyped lock name or record key. A command that only
  * looks a name up checks it after it has found nothing, because a name that exists is no mistake.
  */
-@Heading(CommandHelp.MORE)
+@HelpHeading(CommandHelp.MORE)
 public final class LiteralNameOption {
-    @Option(name = SuspectNames.LITERAL, description = "accept names that look like mistakes")
+    @Option(name = SuspectNameDetector.LITERAL, description = "accept names that look like mistakes")
     private boolean literal;
 
     /**
@@ -23,7 +23,7 @@ public final class LiteralNameOption {
      */
     public void check(String name) {
         if (!literal) {
-            SuspectNames.check(name);
+            SuspectNameDetector.check(name);
         }
     }
 
@@ -49,7 +49,7 @@ public final class LiteralNameOption {
      */
     public void refuse(String option, String problem) {
         if (!literal) {
-            throw new BadOptionException(option, problem + ". If the value is right, add " + SuspectNames.LITERAL);
+            throw new BadOptionException(option, problem + ". If the value is right, add " + SuspectNameDetector.LITERAL);
         }
     }
 
@@ -62,7 +62,7 @@ public final class LiteralNameOption {
 
     /** Refuses a prefix that was meant as an option, unless names begin with it. A prefix may end anywhere, even at a blank. */
     public void checkPrefix(String prefix, BooleanSupplier exists) {
-        if (SuspectNames.beginsWithOtherDash(prefix)) {
+        if (SuspectNameDetector.beginsWithOtherDash(prefix)) {
             check(prefix, exists);
         }
     }

@@ -6,13 +6,13 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.ClientFiles;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.ClientConfigFiles;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
-import io.claviger.cli.options.YamlNames;
+import io.claviger.cli.options.YamlFileLocator;
 import io.claviger.cli.output.QuietLogs;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.server.ServerConfig;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
 /** {@code claviger doctor}: checks the configuration of this host, its server, and the servers that it uses. */
-@Command(
+@CommandDefinition(
         name = "doctor",
         header = {
             "Find faults of this host, and say how to repair them.",
@@ -71,10 +71,10 @@ public final class DoctorCommand extends CliCommand {
         QuietLogs.install();
         FindingsPrinter findings = new FindingsPrinter(out(), columns());
         UsageErrors errors = new UsageErrors((OptionSources) spec.defaultValueProvider());
-        List<Path> clients = existing(ClientFiles.NAME, findings);
+        List<Path> clients = existing(ClientConfigFiles.NAME, findings);
         clients.forEach(found -> findings.ok("The configuration " + found + " can be read"));
         if (clients.isEmpty()) {
-            findings.skipped("No configuration: found no " + ClientFiles.NAME + " in "
+            findings.skipped("No configuration: found no " + ClientConfigFiles.NAME + " in "
                     + context.folders().stream().map(Path::toString).collect(Collectors.joining(" or "))
                     + (context.userFolder().isEmpty() ? ", and HOME is not set" : "")
                     + ". Only options, variables and defaults apply");
@@ -101,8 +101,8 @@ public final class DoctorCommand extends CliCommand {
     }
 
     private List<Path> existing(String name, FindingsPrinter findings) {
-        List<Path> files = YamlNames.existing(context.folders(), name);
-        files.forEach(found -> YamlNames.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
+        List<Path> files = YamlFileLocator.existing(context.folders(), name);
+        files.forEach(found -> YamlFileLocator.warning(found).ifPresent(warning -> findings.fault("Claviger is " + warning)));
         return files;
     }
 

@@ -2,14 +2,14 @@ package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import java.util.OptionalLong;
 
 /**
  * {@code claviger kv cas}: writes a record if it still has the expected version. The version is an argument, so it
  * cannot be forgotten, unlike the option of {@code kv put --if-version}.
  */
-@Command(
+@CommandDefinition(
         name = "cas",
         header = {
             "Write a record only if it still has this version (compare and set).",

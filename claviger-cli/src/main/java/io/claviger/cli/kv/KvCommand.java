@@ -1,10 +1,10 @@
 package io.claviger.cli.kv;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 
 /** {@code claviger kv}: groups the commands of the key-value store. */
-@Command(
+@CommandDefinition(
         name = "kv",
         header = {
             "Read and write small records, such as the time of the last run.",

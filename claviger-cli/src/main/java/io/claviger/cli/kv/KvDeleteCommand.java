@@ -3,14 +3,14 @@ package io.claviger.cli.kv;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
 import io.claviger.kv.KeyValueStore;
 import java.util.OptionalLong;
 
 /** {@code claviger kv delete}: deletes a record. */
-@Command(
+@CommandDefinition(
         name = "delete",
         header = {"Delete a record.", "", "  claviger kv delete last-run", ""},
         usage = "claviger kv delete [options] KEY",

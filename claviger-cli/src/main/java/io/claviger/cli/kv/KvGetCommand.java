@@ -4,7 +4,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.Table;
@@ -15,7 +15,7 @@ import io.claviger.kv.Entry;
 import java.io.IOException;
 
 /** {@code claviger kv get}: prints the value of a record, byte for byte. */
-@Command(
+@CommandDefinition(
         name = "get",
         header = {
             "Print the value of a record.",

@@ -3,7 +3,7 @@ package io.claviger.cli.kv;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
 import io.claviger.cli.output.LockWords;
@@ -17,7 +17,7 @@ import io.claviger.kv.ListOptions;
 import java.util.List;
 
 /** {@code claviger kv list}: lists the records in the order of their keys. */
-@Command(
+@CommandDefinition(
         name = "list",
         header = {
             "List the records, sorted by their keys.",

@@ -2,11 +2,11 @@ package io.claviger.cli.kv;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
 
 /** {@code claviger kv put}: writes a record. */
-@Command(
+@CommandDefinition(
         name = "put",
         header = {
             "Write a record, and print its new version.",

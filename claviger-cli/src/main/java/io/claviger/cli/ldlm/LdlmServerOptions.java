@@ -1,9 +1,9 @@
 package io.claviger.cli.ldlm;
 
-import io.claviger.cli.options.AttachedFlag;
+import io.claviger.cli.options.FlagValuePreprocessor;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.ConfigFile;
-import io.claviger.cli.options.Converters;
+import io.claviger.cli.options.ConfigFileReader;
+import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
@@ -81,7 +81,7 @@ final class LdlmServerOptions {
     @Option(
             names = {"-l", "--listen_address"},
             paramLabel = "HOST:PORT",
-            converter = Converters.Word.class,
+            converter = OptionConverters.TrimmingConverter.class,
             defaultValue = "localhost:3144",
             description = "Address of gRPC (default: ${DEFAULT-VALUE}).")
     String listenAddress;
@@ -89,7 +89,7 @@ final class LdlmServerOptions {
     @Option(
             names = {"-r", "--rest_listen_address"},
             paramLabel = "HOST:PORT",
-            converter = Converters.Word.class,
+            converter = OptionConverters.TrimmingConverter.class,
             defaultValue = "",
             description = "Address of REST (default: REST is off).")
     String restListenAddress;
@@ -122,7 +122,7 @@ final class LdlmServerOptions {
             arity = FLAG_ARITY,
             fallbackValue = "true",
             paramLabel = TRUE_OR_FALSE,
-            preprocessor = AttachedFlag.class,
+            preprocessor = FlagValuePreprocessor.class,
             description = "Keep the locks of a client when it disconnects.")
     boolean noClearOnDisconnect;
 
@@ -163,7 +163,7 @@ final class LdlmServerOptions {
             arity = FLAG_ARITY,
             fallbackValue = "true",
             paramLabel = TRUE_OR_FALSE,
-            preprocessor = AttachedFlag.class,
+            preprocessor = FlagValuePreprocessor.class,
             description = "Accept only clients with a certificate from a CA that this system trusts.")
     boolean clientCertVerify;
 
@@ -207,7 +207,7 @@ final class LdlmServerOptions {
             arity = FLAG_ARITY,
             fallbackValue = "true",
             paramLabel = TRUE_OR_FALSE,
-            preprocessor = AttachedFlag.class,
+            preprocessor = FlagValuePreprocessor.class,
             description = "Print the version and exit.")
     private boolean version;
 
@@ -241,8 +241,8 @@ final class LdlmServerOptions {
                 .setOverwrittenOptionsAllowed(true)
                 .setAllowOptionsAsOptionParameters(true)
                 .setCaseInsensitiveEnumValuesAllowed(true)
-                .registerConverter(boolean.class, Converters.of(Booleans::parse))
-                .registerConverter(Duration.class, Converters.of(LdlmServerOptions::duration))
+                .registerConverter(boolean.class, OptionConverters.of(Booleans::parse))
+                .registerConverter(Duration.class, OptionConverters.of(LdlmServerOptions::duration))
                 .registerConverter(Path.class, text -> path(text, environment));
     }
 
@@ -282,7 +282,7 @@ final class LdlmServerOptions {
                     option -> variable(option) + "=\"" + text(option).replace("\"", "\\\"") + "\""));
         }
         if (printYamlTemplate) {
-            return Optional.of(template(fileSettings(), option -> key(option) + ": " + ConfigFile.yaml(text(option))));
+            return Optional.of(template(fileSettings(), option -> key(option) + ": " + ConfigFileReader.yaml(text(option))));
         }
         return version
                 ? Optional.of("Version: " + Version.number() + "\nCommit: none\nBuilt: unknown\n")
@@ -322,7 +322,7 @@ final class LdlmServerOptions {
 
     private List<String> ofFile(Path file) {
         List<String> keys = fileSettings().map(LdlmServerOptions::key).toList();
-        return ConfigFile.read(file.toString(), keys).entrySet().stream()
+        return ConfigFileReader.read(file.toString(), keys).entrySet().stream()
                 .map(entry -> argument(
                         entry.getKey(),
                         entry.getValue().text(),
@@ -390,7 +390,7 @@ final class LdlmServerOptions {
         }
         return name.isEmpty()
                 ? null
-                : Converters.<Path>of(new FileNames(environment)::file).convert(text);
+                : OptionConverters.<Path>of(new FileNames(environment)::file).convert(text);
     }
 
     /** Reads the data directory. Returns null for an empty text, which keeps the locks in memory. */
@@ -399,7 +399,7 @@ final class LdlmServerOptions {
         public @Nullable Path convert(String text) throws Exception {
             return text.isEmpty()
                     ? null
-                    : Converters.of(name -> names.dataDirectory(name, FileNames.WORKING_DIRECTORY))
+                    : OptionConverters.of(name -> names.dataDirectory(name, FileNames.WORKING_DIRECTORY))
                             .convert(text);
         }
     }
@@ -408,7 +408,7 @@ final class LdlmServerOptions {
     private static final class MinOneSecondConverter implements ITypeConverter<Duration> {
         @Override
         public Duration convert(String text) throws Exception {
-            Duration duration = Converters.of(LdlmServerOptions::duration).convert(text);
+            Duration duration = OptionConverters.of(LdlmServerOptions::duration).convert(text);
             if (duration.compareTo(Duration.ofSeconds(1)) < 0) {
                 throw new TypeConversionException("'" + text + "' is shorter than 1s");
             }

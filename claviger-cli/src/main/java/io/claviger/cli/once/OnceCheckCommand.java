@@ -5,7 +5,7 @@ import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger once check}: reports which jobs are overdue or have failed. */
-@Command(
+@CommandDefinition(
         name = "check",
         header = {
             "Say which jobs are overdue or have failed. Times are in UTC.",

@@ -1,10 +1,10 @@
 package io.claviger.cli.once;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 
 /** {@code claviger once}: groups the commands for the runs of run-once jobs. */
-@Command(
+@CommandDefinition(
         name = "once",
         header = {
             "Check, list or mute run-once jobs, or let a job run again.",

@@ -3,7 +3,7 @@ package io.claviger.cli.once;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -13,7 +13,7 @@ import io.claviger.once.Once;
 import java.util.Optional;
 
 /** {@code claviger once forget}: deletes the record of a run, or all records of a job. */
-@Command(
+@CommandDefinition(
         name = "forget",
         header = {
             "Let a job run again with a key, with all its attempts, or retire it.",

@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger once ls}: lists the last runs of each job. */
-@Command(
+@CommandDefinition(
         name = "ls",
         header = {
             "List the last runs of each job, the newest first.",

@@ -2,7 +2,7 @@ package io.claviger.cli.once;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -12,7 +12,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** {@code claviger once mute}: keeps a job from failing the check for a time. */
-@Command(
+@CommandDefinition(
         name = "mute",
         header = {
             "Silence the check and the alerts of a job for a time. It can still run.",

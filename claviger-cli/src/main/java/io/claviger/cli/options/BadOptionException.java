@@ -16,7 +16,7 @@ public final class BadOptionException extends RuntimeException {
         this.option = option;
     }
 
-    /** Returns the name of the wrong option; empty if the message says everything. */
+    /** Returns the name of the wrong option; empty if the message is complete without it. */
     public String option() {
         return option;
     }

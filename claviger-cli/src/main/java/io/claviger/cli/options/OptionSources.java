@@ -23,13 +23,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Finds the options that are not on the command line. picocli asks for them when it has read the command line. For the
+ * Finds the options that are not on the command line. picocli requests them when it has read the command line. For the
  * option {@code --text-port}, the sources are:
  *
  * <ol>
  *   <li>the environment variable {@code CLAVIGER_TEXT_PORT}
  *   <li>the key {@code text-port} of the file that {@code --config} names; for the connection to a server, those of
- *       {@link ClientFiles}
+ *       {@link ClientConfigFiles}
  * </ol>
  *
  * <p>An empty environment variable counts as not set, because many tools cannot unset a variable. So does one
@@ -43,22 +43,22 @@ public final class OptionSources implements IDefaultValueProvider {
     private static final String URL = "--url";
 
     /** The options whose stray characters are left to their readers, even if there is nothing else. */
-    private static final Set<String> EXACT = Set.of(PASSWORD, FileOptions.DATA_DIRECTORY);
+    private static final Set<String> EXACT = Set.of(PASSWORD, FileOptionResolver.DATA_DIRECTORY);
 
     /** Options that control the configuration. A configuration file cannot contain them. */
     private static final Set<String> NOT_IN_FILE = Set.of(CONFIG, "--print-config");
 
     private final Map<String, String> environment;
-    private final ClientFiles clientFiles;
-    private final FileOptions fileOptions;
-    private final IdentityHashMap<OptionSpec, Value> found = new IdentityHashMap<>();
-    private final Map<String, Map<String, Value>> files = new HashMap<>();
+    private final ClientConfigFiles clientFiles;
+    private final FileOptionResolver fileOptions;
+    private final IdentityHashMap<OptionSpec, SourcedValue> found = new IdentityHashMap<>();
+    private final Map<String, Map<String, SourcedValue>> files = new HashMap<>();
 
-    /** @param folders the directories that may have a file {@value ClientFiles#NAME}, the most important one first */
+    /** @param folders the directories that may have a file {@value ClientConfigFiles#NAME}, the most important one first */
     public OptionSources(Map<String, String> environment, List<Path> folders) {
         this.environment = environment;
-        this.clientFiles = new ClientFiles(folders);
-        this.fileOptions = new FileOptions(environment);
+        this.clientFiles = new ClientConfigFiles(folders);
+        this.fileOptions = new FileOptionResolver(environment);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class OptionSources implements IDefaultValueProvider {
      *     {@code claviger.yaml, line 3}
      * @param folder the start of a relative file name
      */
-    public record Value(String text, String source, Path folder) {}
+    public record SourcedValue(String text, String source, Path folder) {}
 
     @Override
     public @Nullable String defaultValue(ArgSpec argument) {
@@ -80,7 +80,7 @@ public final class OptionSources implements IDefaultValueProvider {
                 || isCommandLineOnly(option)) {
             return null;
         }
-        Value value = ofEnvironment(option).orElseGet(() -> ofFile(option));
+        SourcedValue value = ofEnvironment(option).orElseGet(() -> ofFile(option));
         if (value == null) {
             found.remove(option);
             return null;
@@ -98,7 +98,7 @@ public final class OptionSources implements IDefaultValueProvider {
     public List<String> placeholderWarnings(CommandSpec command) {
         return Stream.concat(
                         warningIf(command.findOption(PASSWORD), Placeholders::isWhole).stream(),
-                        warningIf(command.findOption(URL), Urls::hasPlaceholderAsPassword).stream())
+                        warningIf(command.findOption(URL), ConnectionUrls::hasPlaceholderAsPassword).stream())
                 .toList();
     }
 
@@ -108,7 +108,7 @@ public final class OptionSources implements IDefaultValueProvider {
         }
         String source = find(option)
                 .filter(value -> option.originalStringValues().isEmpty())
-                .map(Value::source)
+                .map(SourcedValue::source)
                 .orElse(option.longestName());
         return Optional.of(
                 placeholderWarning(TerminalText.of(source)) + " Write the password itself, or use password-file");
@@ -120,11 +120,11 @@ public final class OptionSources implements IDefaultValueProvider {
                 + ") looks like a placeholder. Claviger does not expand it, so that very text is" + " the password.";
     }
 
-    private String text(OptionSpec option, Value value) {
+    private String text(OptionSpec option, SourcedValue value) {
         if (option.longestName().equals(URL) && !value.folder().equals(FileNames.WORKING_DIRECTORY)) {
-            return Urls.withFilesIn(value.folder(), value.text());
+            return ConnectionUrls.withFilesIn(value.folder(), value.text());
         }
-        if (!FileOptions.isFile(option)) {
+        if (!FileOptionResolver.isFile(option)) {
             // The readers of texts decide for themselves. Passwords and the names of locks are such texts.
             boolean isText = option.typeInfo().getAuxiliaryTypes()[0] == String.class;
             return isText ? value.text() : StrayCharacters.remove(value.text());
@@ -133,12 +133,12 @@ public final class OptionSources implements IDefaultValueProvider {
             return value.text();
         }
         boolean isOfServer = option.command().findOption(CONFIG) != null;
-        Path start = isOfServer ? FileOptions.startInServerFile(option, value.text(), value.folder()) : value.folder();
+        Path start = isOfServer ? FileOptionResolver.startInServerFile(option, value.text(), value.folder()) : value.folder();
         return fileOptions.absolute(option, value.text(), start);
     }
 
     /** Returns the value that an option has from the environment or from the file. */
-    Optional<Value> find(OptionSpec option) {
+    Optional<SourcedValue> find(OptionSpec option) {
         return Optional.ofNullable(found.get(option));
     }
 
@@ -156,14 +156,14 @@ public final class OptionSources implements IDefaultValueProvider {
     public String line(OptionSpec option, String text) {
         String value = StrayCharacters.remove(text);
         Class<?> type = option.typeInfo().getAuxiliaryTypes()[0];
-        if (FileOptions.isFile(option)) {
+        if (FileOptionResolver.isFile(option)) {
             value = fileOptions.absolute(option, text, FileNames.WORKING_DIRECTORY);
         } else if (option.typeInfo().isBoolean()) {
             value = String.valueOf(Booleans.parse(text));
-        } else if (type == int.class && FileOptions.isOff(text)) {
-            value = FileOptions.OFF;
+        } else if (type == int.class && FileOptionResolver.isOff(text)) {
+            value = FileOptionResolver.OFF;
         }
-        return key(option) + ": " + ConfigFile.yaml(value);
+        return key(option) + ": " + ConfigFileReader.yaml(value);
     }
 
     /** Returns the options that a configuration file may have, in the order of their declaration. */
@@ -184,21 +184,21 @@ public final class OptionSources implements IDefaultValueProvider {
         return PREFIX + key(option).replace('-', '_').toUpperCase(Locale.ROOT);
     }
 
-    private Optional<Value> ofEnvironment(OptionSpec option) {
+    private Optional<SourcedValue> ofEnvironment(OptionSpec option) {
         String variable = variable(option);
         return Optional.ofNullable(environment.get(variable))
                 .filter(text -> !(EXACT.contains(option.longestName()) ? text : StrayCharacters.remove(text)).isEmpty())
-                .map(text -> new Value(text, "environment variable " + variable, FileNames.WORKING_DIRECTORY));
+                .map(text -> new SourcedValue(text, "environment variable " + variable, FileNames.WORKING_DIRECTORY));
     }
 
-    private @Nullable Value ofFile(OptionSpec option) {
+    private @Nullable SourcedValue ofFile(OptionSpec option) {
         OptionSpec config = option.command().findOption(CONFIG);
         return config == null
                 ? clientFiles.find(option, this::given)
-                // ConfigFile loads the YAML library, so it is used only if there is a file.
+                // ConfigFileReader loads the YAML library, so it is used only if there is a file.
                 : given(config)
                         .map(name -> files.computeIfAbsent(
-                                name, file -> ConfigFile.readOptions(configFile(file), inFile(option.command()))))
+                                name, file -> ConfigFileReader.readOptions(configFile(file), inFile(option.command()))))
                         .map(file -> file.get(key(option)))
                         .orElse(null);
     }
@@ -215,7 +215,7 @@ public final class OptionSources implements IDefaultValueProvider {
     private Optional<String> given(OptionSpec option) {
         return option.originalStringValues().stream()
                 .findFirst()
-                .or(() -> ofEnvironment(option).map(Value::text));
+                .or(() -> ofEnvironment(option).map(SourcedValue::text));
     }
 
     /** Returns whether an option is never read from a variable or a file. */

@@ -39,7 +39,7 @@ public final class UsageErrors {
         }
         if (wrong instanceof UnmatchedArgumentException unmatched) {
             CommandSpec spec = command.getCommandSpec();
-            return new StrayWords(spec, args)
+            return new MisplacedArgumentDetector(spec, args)
                     .explain()
                     .orElseGet(() -> unmatched(unmatched.getUnmatched().get(0), spec, args));
         }
@@ -47,7 +47,7 @@ public final class UsageErrors {
             // An argument that begins with a hyphen is missing because it looks like an option.
             CommandSpec spec = command.getCommandSpec();
             ArgSpec first = missing.getMissing().get(0);
-            return new StrayWords(spec, args)
+            return new MisplacedArgumentDetector(spec, args)
                     .unknownOption()
                     .filter(word -> first.isPositional())
                     .map(word -> unmatched(word, spec, args))
@@ -104,10 +104,10 @@ public final class UsageErrors {
         if (option.isEmpty()) {
             return "unexpected argument '" + word + "'";
         }
-        String advice = Advice.ofOption(command, option);
+        String advice = DidYouMeanSuggester.ofOption(command, option);
         boolean mayBeArgument = !option.startsWith("--")
                 && !command.positionalParameters().isEmpty()
-                && !args.contains(TypedWords.SEPARATOR);
+                && !args.contains(ArgumentSplitter.SEPARATOR);
         return "unknown option " + option
                 + (advice.isEmpty() && mayBeArgument
                         ? ". Write -- before an argument that begins with a hyphen"
@@ -116,7 +116,7 @@ public final class UsageErrors {
 
     private static String unknownCommand(String word, String option, CommandSpec group, List<String> args) {
         // Before a command, an option takes the next word as its value, even if that is the command.
-        for (int at = 1; at < args.size() && !args.get(at).equals(TypedWords.SEPARATOR); at++) {
+        for (int at = 1; at < args.size() && !args.get(at).equals(ArgumentSplitter.SEPARATOR); at++) {
             String before = args.get(at - 1).split("=", -1)[0];
             if (before.startsWith("-") && group.subcommands().containsKey(args.get(at))) {
                 return "write " + before + " after the command: " + group.qualifiedName() + " " + args.get(at) + " "
@@ -124,7 +124,7 @@ public final class UsageErrors {
             }
         }
         return option.isEmpty()
-                ? "unknown command '" + word + "'" + Advice.ofCommand(group, word)
+                ? "unknown command '" + word + "'" + DidYouMeanSuggester.ofCommand(group, word)
                 : "no command after " + option;
     }
 }

@@ -9,7 +9,7 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.TerminalText;
@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger hold}: takes a lock and holds it until a signal arrives. */
-@Command(
+@CommandDefinition(
         name = "hold",
         header = {
             "Hold a lock until Ctrl-C or TERM.",

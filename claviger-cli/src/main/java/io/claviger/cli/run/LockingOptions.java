@@ -2,7 +2,7 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.command.CommandHelp;
 import io.claviger.cli.command.LiteralNameOption;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class LockingOptions {
         return kind.items.map(items -> ItemList.OPTION);
     }
 
-    @Heading("Waiting")
+    @HelpHeading("Waiting")
     static class Waiting {
         @Option(name = "--wait", label = "30s", description = "give up after this time (exit status 123)")
         Optional<Duration> limit = Optional.empty();
@@ -64,7 +64,7 @@ final class LockingOptions {
     }
 
     /** Only {@code run} can skip. The caller of {@code hold} would go on as if it had the lock. */
-    @Heading("Waiting")
+    @HelpHeading("Waiting")
     static final class WaitingOrSkipping extends Waiting {
         @Option(
                 name = "--skip",
@@ -77,7 +77,7 @@ final class LockingOptions {
         }
     }
 
-    @Heading("Kind of lock")
+    @HelpHeading("Kind of lock")
     static final class Kind {
         @Option(name = "--capacity", label = "10", description = "a semaphore: up to 10 holders")
         Optional<Integer> capacity = Optional.empty();
@@ -92,7 +92,7 @@ final class LockingOptions {
         Optional<String> items = Optional.empty();
     }
 
-    @Heading(CommandHelp.MORE)
+    @HelpHeading(CommandHelp.MORE)
     static final class More {
         @Option(name = "--permits", label = "3", description = "take 3 of the permits of a semaphore (default 1)")
         Optional<Integer> permits = Optional.empty();

@@ -3,8 +3,8 @@ package io.claviger.cli.run;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandLineOnly;
-import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.LockWords;
@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The options that make a command a run-once job, and their rules. */
-@Heading(OnceOptions.HEADING)
+@HelpHeading(OnceOptions.HEADING)
 final class OnceOptions {
     /** The variables of these options. */
     static final List<String> VARIABLES =
@@ -37,7 +37,7 @@ final class OnceOptions {
             name = ONCE_PER,
             label = "day",
             description = "per hour, day, week, month, or 'CRON SCHEDULE'",
-            converter = Converters.Word.class)
+            converter = OptionConverters.TrimmingConverter.class)
     private Optional<String> period = Optional.empty();
 
     @Option(name = "--attempts", label = "3", description = "attempts of all hosts together (then status 121)")
@@ -51,7 +51,7 @@ final class OnceOptions {
 
     /** A forgotten variable would repeat the job on every host. */
     @CommandLineOnly
-    @Heading(HEADING)
+    @HelpHeading(HEADING)
     static final class Extra {
         @Option(name = "--again", description = "run it once more. In a crontab, it would run on every host")
         boolean again;

@@ -8,7 +8,7 @@ import io.claviger.MultiLease;
 import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.ExitCodes;
-import io.claviger.cli.options.Urls;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
@@ -190,7 +190,7 @@ final class RecordedAttempts implements Attempts {
 
     private String forgetCommand() {
         // The query can select the layout of a table, so only a password is left out.
-        String server = url.map(Urls::withoutPassword)
+        String server = url.map(ConnectionUrls::withoutPassword)
                 .map(text -> " --url " + ShellWords.word(text))
                 .orElse("");
         String separator = plan.name().startsWith("-") || plan.key().startsWith("-") ? " -- " : " ";

@@ -11,12 +11,12 @@ import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.GraceErrorMessages;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.CommandDefinition;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.options.StrayWords;
-import io.claviger.cli.options.Urls;
+import io.claviger.cli.options.MisplacedArgumentDetector;
+import io.claviger.cli.options.ConnectionUrls;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.CannotRunException;
@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger run}: runs a command under one or more locks. */
-@Command(
+@CommandDefinition(
         name = "run",
         header = {
             "Run a command while holding a lock.",
@@ -60,7 +60,7 @@ import java.util.Optional;
             "122 lock lost, 123 not granted, 124 stopped by --at-most, 125 no server,",
             "126 COMMAND cannot be executed, 127 COMMAND not found."
         })
-@Heading("If COMMAND hangs, or the lock is lost")
+@HelpHeading("If COMMAND hangs, or the lock is lost")
 public final class RunCommand extends CliCommand {
     private static final String SEPARATOR = "--";
 
@@ -100,7 +100,7 @@ public final class RunCommand extends CliCommand {
             job.filter(started -> started.plan().period().isPresent() && !Terminal.isWatched())
                     .ifPresent(started -> recordFailure(
                             started,
-                            Urls.maskedIn((wrong.option() + " " + wrong.getMessage()).strip()),
+                            ConnectionUrls.maskedIn((wrong.option() + " " + wrong.getMessage()).strip()),
                             ExitCodes.USAGE));
             throw wrong;
         } catch (CannotRunException e) {
@@ -244,7 +244,7 @@ public final class RunCommand extends CliCommand {
         List<String> all = spec.commandLine().getParseResult().originalArgs();
         int separator = all.indexOf(SEPARATOR);
         if (separator < 0 || separator == all.size() - 1) {
-            throw new BadOptionException(StrayWords.NO_COMMAND);
+            throw new BadOptionException(MisplacedArgumentDetector.NO_COMMAND);
         }
         List<String> command = all.subList(separator + 1, all.size());
         if (command.get(0).isEmpty()) {

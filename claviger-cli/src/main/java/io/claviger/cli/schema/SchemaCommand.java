@@ -3,7 +3,7 @@ package io.claviger.cli.schema;
 import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.postgresql.PostgresSchema;
@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger schema}: prints the SQL that installs Claviger in a PostgreSQL database. */
-@Command(
+@CommandDefinition(
         name = "schema",
         header = {
             "Print the SQL that prepares a PostgreSQL database for locks.",

@@ -1,7 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.server.cluster.raft.NodeBackup;
@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** {@code claviger backup}: copies the data of a server into a file. The server may run meanwhile. */
-@Command(
+@CommandDefinition(
         name = "backup",
         header = {
             "Copy the records of the server or node on this host into a file.",

@@ -2,8 +2,8 @@ package io.claviger.cli.serve;
 
 import io.claviger.ServerAddress;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ClusterConfig.NodeTls;
@@ -12,12 +12,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** The options of {@code claviger serve} that make a server a node of a cluster. */
-@Heading("Cluster")
+@HelpHeading("Cluster")
 final class ClusterOptions {
     @Option(
             name = "--node",
             label = "NAME",
-            converter = Converters.Word.class,
+            converter = OptionConverters.TrimmingConverter.class,
             description = "be this node of a cluster")
     private Optional<String> node = Optional.empty();
 
@@ -27,7 +27,7 @@ final class ClusterOptions {
     @Option(
             name = "--node-listen",
             label = "HOST[:PORT]",
-            converter = Converters.Word.class,
+            converter = OptionConverters.TrimmingConverter.class,
             description = "listen for nodes here, as behind NAT")
     private Optional<String> listen = Optional.empty();
 

@@ -1,7 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.FileOptions;
+import io.claviger.cli.options.FileOptionResolver;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.internal.FileNames;
 import io.claviger.internal.StrayCharacters;
@@ -25,14 +25,14 @@ final class DataDirectory {
      */
     static Path of(CommandSpec command, Map<String, String> environment) {
         OptionSources sources = (OptionSources) command.defaultValueProvider();
-        Optional<String> text = sources.textOf(command.findOption(FileOptions.DATA_DIRECTORY));
+        Optional<String> text = sources.textOf(command.findOption(FileOptionResolver.DATA_DIRECTORY));
         if (text.isEmpty()) {
             return usual(environment);
         }
         try {
             return new FileNames(environment).dataDirectory(text.get(), FileNames.WORKING_DIRECTORY);
         } catch (IllegalArgumentException wrong) {
-            throw new BadOptionException(FileOptions.DATA_DIRECTORY, String.valueOf(wrong.getMessage()));
+            throw new BadOptionException(FileOptionResolver.DATA_DIRECTORY, String.valueOf(wrong.getMessage()));
         }
     }
 
@@ -55,7 +55,7 @@ final class DataDirectory {
             return names.defaultInHome(IN_HOME);
         } catch (IllegalArgumentException wrong) {
             throw new BadOptionException("the default data directory " + wrong.getMessage()
-                    + ". To choose a directory: " + FileOptions.DATA_DIRECTORY + " DIR");
+                    + ". To choose a directory: " + FileOptionResolver.DATA_DIRECTORY + " DIR");
         }
     }
 }

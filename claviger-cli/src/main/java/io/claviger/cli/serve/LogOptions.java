@@ -2,7 +2,7 @@ package io.claviger.cli.serve;
 
 import ch.qos.logback.classic.Level;
 import io.claviger.cli.command.CommandHelp;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
 import java.util.Locale;
@@ -11,7 +11,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** The options of {@code claviger serve} for its log. */
-@Heading(CommandHelp.MORE)
+@HelpHeading(CommandHelp.MORE)
 final class LogOptions {
     /** From which level on the server logs. */
     enum Threshold {

@@ -1,7 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.LockWords;
 import io.claviger.cli.output.TerminalText;
@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /** {@code claviger restore}: creates a data directory from a backup. */
-@Command(
+@CommandDefinition(
         name = "restore",
         header = {
             "Create the data directory of a server or cluster from a backup.",

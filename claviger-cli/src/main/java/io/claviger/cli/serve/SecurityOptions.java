@@ -1,7 +1,7 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.server.ClusterConfig.NodeTls;
 import io.claviger.server.security.Security;
@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The options of {@code claviger serve} for encryption and authentication. */
-@Heading("Clients on other hosts")
+@HelpHeading("Clients on other hosts")
 final class SecurityOptions {
     /** The only option whose value is a secret. */
     static final String PASSWORD = "--password";

@@ -4,8 +4,8 @@ import io.claviger.cli.command.CliCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
-import io.claviger.cli.options.FileOptions;
+import io.claviger.cli.options.CommandDefinition;
+import io.claviger.cli.options.FileOptionResolver;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.output.TerminalText;
@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code claviger serve}: runs a server until TERM, INT or HUP. Then the exit status is 0. */
-@Command(
+@CommandDefinition(
         name = "serve",
         header = {
             "Run a server until Ctrl-C.",
@@ -187,7 +187,7 @@ public final class ServeCommand extends CliCommand {
         dataDirectory().ifPresent(config::dataDirectory);
         cluster.cluster(security).ifPresent(config::cluster);
         Path socket = ports.socket.orElseGet(() -> SocketConfig.usualFile(context.environment()));
-        if (!FileOptions.isOff(socket.toString())) {
+        if (!FileOptionResolver.isOff(socket.toString())) {
             config.socket(new SocketConfig(socket, false));
         }
         return config.listenHost(ports.host)

@@ -1,9 +1,9 @@
 package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CommandHelp;
-import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.FileOptions;
-import io.claviger.cli.options.Heading;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.FileOptionResolver;
+import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.server.ServerConfig;
@@ -17,7 +17,7 @@ import picocli.CommandLine.TypeConversionException;
 final class ServeOptions {
     private ServeOptions() {}
 
-    @Heading("Data")
+    @HelpHeading("Data")
     static final class Data {
         @Option(
                 name = "--data-dir",
@@ -29,13 +29,13 @@ final class ServeOptions {
         boolean inMemory;
     }
 
-    @Heading("Ports (0 = any free port, off = none)")
+    @HelpHeading("Ports (0 = any free port, off = none)")
     static final class Ports {
         @Option(
                 name = "--listen",
                 label = "127.0.0.1",
                 defaultValue = "127.0.0.1",
-                converter = Converters.Word.class,
+                converter = OptionConverters.TrimmingConverter.class,
                 description = "the address to listen on; 0.0.0.0 = all addresses")
         String host = "";
 
@@ -70,7 +70,7 @@ final class ServeOptions {
         Optional<Path> socket = Optional.empty();
     }
 
-    @Heading(CommandHelp.MORE)
+    @HelpHeading(CommandHelp.MORE)
     static final class More {
         @Option(name = "--no-clear-on-disconnect", description = "LDLM's clients keep their locks when they disconnect")
         boolean keepOnDisconnect;
@@ -86,7 +86,7 @@ final class ServeOptions {
         boolean allowShutdown;
     }
 
-    @Heading("Configuration")
+    @HelpHeading("Configuration")
     static final class Configuration {
         @SuppressWarnings({"UnusedVariable", "unused"}) // OptionSources reads this option.
         @Option(name = "--config", label = "FILE", description = "read options from this file")
@@ -103,7 +103,7 @@ final class ServeOptions {
         @Override
         public Integer convert(String given) {
             String text = StrayCharacters.remove(given);
-            if (FileOptions.isOff(text)) {
+            if (FileOptionResolver.isOff(text)) {
                 return ServerConfig.OFF;
             }
             if (!text.matches("[0-9]{1,5}") || Integer.parseInt(text) > MAX) {

@@ -1,10 +1,10 @@
 package io.claviger.cli.table;
 
 import io.claviger.cli.command.GroupCommand;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 
 /** {@code claviger table}: groups the commands for DynamoDB tables. */
-@Command(
+@CommandDefinition(
         name = "table",
         header = {
             "Create, list and delete DynamoDB tables for locks.",

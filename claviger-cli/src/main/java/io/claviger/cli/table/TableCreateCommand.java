@@ -5,7 +5,7 @@ import io.claviger.RejectedException;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoLayout;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** {@code claviger table create}: creates a DynamoDB table for locks, or completes an existing one. */
-@Command(
+@CommandDefinition(
         name = "create",
         header = {
             "Create a DynamoDB table for locks, and wait until it is ready.",

@@ -3,7 +3,7 @@ package io.claviger.cli.table;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.Terminal;
@@ -16,7 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /** {@code claviger table delete}: deletes a DynamoDB table after the user has confirmed it. */
-@Command(
+@CommandDefinition(
         name = "delete",
         header = {"Delete a DynamoDB table with all its locks and records.", "", "  claviger table delete locks", ""},
         usage = "claviger table delete [options] TABLE",

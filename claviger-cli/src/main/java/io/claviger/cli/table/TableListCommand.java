@@ -3,7 +3,7 @@ package io.claviger.cli.table;
 import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.output.Json;
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** {@code claviger table list}: lists the DynamoDB tables that have a tag of Claviger or lynk. */
-@Command(
+@CommandDefinition(
         name = "list",
         header = {"List the DynamoDB tables that have a tag of Claviger or lynk.", ""},
         usage = "claviger table list [options]",

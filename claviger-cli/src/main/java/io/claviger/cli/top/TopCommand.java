@@ -4,7 +4,7 @@ import io.claviger.UnavailableException;
 import io.claviger.cli.command.AdminCommand;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.Terminal.Size;
@@ -19,7 +19,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** {@code claviger top}: shows the rates and the busiest locks of a server, and keeps them up to date. */
-@Command(
+@CommandDefinition(
         name = "top",
         header = {"Watch the busiest locks and the load of a server; q quits.", ""},
         usage = "claviger top [options]")

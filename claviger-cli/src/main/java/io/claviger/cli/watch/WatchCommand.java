@@ -17,7 +17,7 @@ import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.kv.KvArgumentValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.options.Command;
+import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
@@ -38,7 +38,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** {@code claviger watch}: prints the state of locks or records, and then each change. */
-@Command(
+@CommandDefinition(
         name = "watch",
         header = {
             "Print the state of locks or records, and then each change.",

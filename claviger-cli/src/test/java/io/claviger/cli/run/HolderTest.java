@@ -8,8 +8,8 @@ import io.claviger.MultiLease;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ConnectionOptions;
-import io.claviger.cli.options.Converters;
-import io.claviger.cli.options.Declarations;
+import io.claviger.cli.options.OptionConverters;
+import io.claviger.cli.options.CommandSpecFactory;
 import io.claviger.cli.process.Signals;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,8 +40,8 @@ class HolderTest {
         CliContext context = new CliContext(
                 Map.of(), Path.of("/none"), connection -> LockClient.connect(uri), signals::add, System.in, System.out);
         LockingOptions locking = new LockingOptions();
-        CommandLine line = new CommandLine(Declarations.ofFields(locking));
-        Converters.register(line);
+        CommandLine line = new CommandLine(CommandSpecFactory.ofFields(locking));
+        OptionConverters.register(line);
         line.parseArgs(options);
         locking.waiting.atLeast = Optional.of(Duration.ofHours(1));
         ConnectionSettings connection = ConnectionSettings.of(new ConnectionOptions(), "claviger hold");

@@ -9,7 +9,7 @@ import picocli.CommandLine.ExitCode;
 /** Declares a command and its help page. Each string of an array is a line. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
-public @interface Command {
+public @interface CommandDefinition {
     String name();
 
     /** The task in one sentence, and examples. */

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Knows the environment variables of all options, and warns of unknown ones. */
-public final class EnvironmentNames {
+public final class EnvVariableChecker {
     /**
      * Known variables that are not options. The launcher or the clients read them, or a command under a lock gets them.
      */
@@ -34,7 +34,7 @@ public final class EnvironmentNames {
     private static final Pattern KUBERNETES = Pattern.compile("CLAVIGER_(\\w+_)?(SERVICE_(HOST|PORT|PORT_\\w+)"
             + "|PORT_\\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)=.*|CLAVIGER_(\\w+_)?PORT=(tcp|udp|sctp)://.*");
 
-    private EnvironmentNames() {}
+    private EnvVariableChecker() {}
 
     /**
      * Returns a warning for each variable that has the prefix but is unknown. Empty variables count as not set.

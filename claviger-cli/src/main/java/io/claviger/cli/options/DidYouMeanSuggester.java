@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * {@code put}, although it looks like {@code get}. The words are those of flock, timeout, consul, etcdctl and redis-cli,
  * and everyday ones.
  */
-final class Advice {
+final class DidYouMeanSuggester {
     /** Each line has what Claviger calls a thing, and other words for it. The first line that a command has counts. */
     private static final String OPTIONS = """
             --wait: w timeout try max-wait wait-time wait-timeout lock-timeout acquire-timeout block
@@ -88,7 +88,7 @@ final class Advice {
             create: init new
             """;
 
-    private Advice() {}
+    private DidYouMeanSuggester() {}
 
     /**
      * Returns the advice for an unknown option, to follow the error; empty if there is none.
@@ -111,7 +111,7 @@ final class Advice {
                         .findFirst());
         return rule(command, bare)
                 .map(rule -> ". " + rule)
-                .or(() -> meant.or(() -> similar(command, bare)).map(Advice::question))
+                .or(() -> meant.or(() -> similar(command, bare)).map(DidYouMeanSuggester::didYouMean))
                 .orElse("");
     }
 
@@ -141,7 +141,7 @@ final class Advice {
         List<String> names =
                 command.options().stream().map(OptionSpec::longestName).toList();
         String nearest =
-                Typos.nearest(names.stream().map(Advice::plain).toList(), word).orElse("");
+                Typos.nearest(names.stream().map(DidYouMeanSuggester::plain).toList(), word).orElse("");
         return names.stream()
                 .filter(name -> plain(name).equals(nearest))
                 .findFirst()
@@ -157,7 +157,7 @@ final class Advice {
             return ". To run a command under a lock: claviger run NAME -- COMMAND. To hold a lock: claviger hold NAME";
         }
         if (group.parent() == null && word.equals("version")) {
-            return question(ArgumentRules.VERSION);
+            return didYouMean(ArgumentPreprocessor.VERSION);
         }
         return Optional.of(word)
                 .filter(group.subcommands()::containsKey)
@@ -165,7 +165,7 @@ final class Advice {
                         .filter(name -> group.subcommands().containsKey(name.split(" ", -1)[0]))
                         .findFirst())
                 .or(() -> Typos.nearest(group.subcommands().keySet(), word))
-                .map(Advice::question)
+                .map(DidYouMeanSuggester::didYouMean)
                 .orElse("");
     }
 
@@ -181,7 +181,7 @@ final class Advice {
         return name.replaceAll("[-_]", "").toLowerCase(Locale.ROOT);
     }
 
-    private static String question(String meant) {
+    private static String didYouMean(String meant) {
         return ". Did you mean " + meant + "?";
     }
 }

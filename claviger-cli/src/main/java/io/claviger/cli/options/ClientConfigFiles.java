@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.cli.options.OptionSources.Value;
+import io.claviger.cli.options.OptionSources.SourcedValue;
 import io.claviger.internal.StrayCharacters;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Model.OptionSpec;
  *
  * <p>The password and the TLS options of a file for a server do not apply to a database, nor those for a database to a server.
  */
-public final class ClientFiles {
+public final class ClientConfigFiles {
     public static final String NAME = "client.yaml";
 
     private static final String URL = "--url";
@@ -34,17 +34,17 @@ public final class ClientFiles {
     private static final Set<String> CREDENTIALS = Set.of("password", "tls");
 
     private final List<Path> paths;
-    private @Nullable List<Map<String, Value>> files;
+    private @Nullable List<Map<String, SourcedValue>> files;
 
-    ClientFiles(List<Path> folders) {
-        this.paths = YamlNames.existing(folders, NAME);
+    ClientConfigFiles(List<Path> folders) {
+        this.paths = YamlFileLocator.existing(folders, NAME);
     }
 
     /** Returns the warnings about the files that have been read. */
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         for (Path file : files == null ? List.<Path>of() : paths) {
-            YamlNames.warning(file).ifPresent(warnings::add);
+            YamlFileLocator.warning(file).ifPresent(warnings::add);
         }
         return warnings;
     }
@@ -55,7 +55,7 @@ public final class ClientFiles {
      * @param given returns the text that an option has from the command line or from the environment
      */
     @Nullable
-    Value find(OptionSpec option, Function<OptionSpec, Optional<String>> given) {
+    SourcedValue find(OptionSpec option, Function<OptionSpec, Optional<String>> given) {
         if (paths.isEmpty()) {
             return null;
         }
@@ -83,8 +83,8 @@ public final class ClientFiles {
     }
 
     /** Returns the files for databases if the URL in effect names a database, and otherwise those for servers. */
-    private static List<Map<String, Value>> ofSameKind(List<Map<String, Value>> all, Optional<String> givenUrl) {
-        boolean isDatabase = givenUrl.map(Urls::isDatabase).orElseGet(() -> isForDatabase(all));
+    private static List<Map<String, SourcedValue>> ofSameKind(List<Map<String, SourcedValue>> all, Optional<String> givenUrl) {
+        boolean isDatabase = givenUrl.map(ConnectionUrls::isDatabase).orElseGet(() -> isForDatabase(all));
         return IntStream.range(0, all.size())
                 .filter(at -> isForDatabase(all.subList(at, all.size())) == isDatabase)
                 .mapToObj(all::get)
@@ -92,11 +92,11 @@ public final class ClientFiles {
     }
 
     /** Returns whether the first URL in the files names a database. A file without a URL adds to the files after it. */
-    private static boolean isForDatabase(List<Map<String, Value>> files) {
+    private static boolean isForDatabase(List<Map<String, SourcedValue>> files) {
         return files.stream()
                 .flatMap(file -> Stream.ofNullable(file.get("url")))
                 .limit(1)
-                .anyMatch(url -> Urls.isDatabase(url.text()));
+                .anyMatch(url -> ConnectionUrls.isDatabase(url.text()));
     }
 
     /** Returns the options that a command has together with {@code --url}; empty if it has none. */
@@ -111,10 +111,10 @@ public final class ClientFiles {
         return key.split("-", 2)[0];
     }
 
-    private List<Map<String, Value>> files(List<OptionSpec> options) {
+    private List<Map<String, SourcedValue>> files(List<OptionSpec> options) {
         if (files == null) {
             files = paths.stream()
-                    .map(file -> ConfigFile.readOptions(file.toString(), options))
+                    .map(file -> ConfigFileReader.readOptions(file.toString(), options))
                     .toList();
         }
         return files;

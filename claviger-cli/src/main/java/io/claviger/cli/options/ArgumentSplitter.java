@@ -7,10 +7,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Divides the words before {@code --} into options and arguments. Unlike picocli's result, it keeps their order. */
-final class TypedWords {
+final class ArgumentSplitter {
     static final String SEPARATOR = "--";
 
-    private TypedWords() {}
+    private ArgumentSplitter() {}
 
     /**
      * An argument, or an option with its value.
@@ -18,7 +18,7 @@ final class TypedWords {
      * @param option null for an argument and for an unknown option
      * @param value the value of the option; null if none was typed
      */
-    record Word(
+    record ParsedWord(
             String text,
             @Nullable OptionSpec option,
             @Nullable String value) {
@@ -28,12 +28,12 @@ final class TypedWords {
     }
 
     /** Returns the words of a command, without its own name and those of its parents. */
-    static List<Word> of(CommandSpec command, List<String> args) {
+    static List<ParsedWord> of(CommandSpec command, List<String> args) {
         List<String> names = new ArrayList<>();
         for (CommandSpec each = command; each.parent() != null; each = each.parent()) {
             names.add(0, each.name());
         }
-        List<Word> words = new ArrayList<>();
+        List<ParsedWord> words = new ArrayList<>();
         for (int at = 0; at < args.size() && !args.get(at).equals(SEPARATOR); at++) {
             String text = args.get(at);
             int equals = text.indexOf('=');
@@ -41,11 +41,11 @@ final class TypedWords {
             if (!names.isEmpty() && text.equals(names.get(0))) {
                 names.remove(0);
             } else if (option != null && equals >= 0) {
-                words.add(new Word(text, option, text.substring(equals + 1)));
+                words.add(new ParsedWord(text, option, text.substring(equals + 1)));
             } else if (option != null && !option.typeInfo().isBoolean() && at + 1 < args.size()) {
-                words.add(new Word(text, option, args.get(++at)));
+                words.add(new ParsedWord(text, option, args.get(++at)));
             } else {
-                words.add(new Word(text, option, null));
+                words.add(new ParsedWord(text, option, null));
             }
         }
         return words;

@@ -8,6 +8,6 @@ import java.lang.annotation.Target;
 /** The heading under which the help lists the options of a class. The default is "Options". */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
-public @interface Heading {
+public @interface HelpHeading {
     String value();
 }

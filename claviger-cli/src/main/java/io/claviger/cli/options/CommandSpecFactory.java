@@ -17,16 +17,16 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  * <p>picocli has annotations for the same purpose, but they slow each start. Java generates a class for each type of
  * annotation, and picocli's types have dozens of attributes.
  */
-public final class Declarations {
-    private Declarations() {}
+public final class CommandSpecFactory {
+    private CommandSpecFactory() {}
 
     /**
-     * Returns the model of a class with {@link Command}, and of its sub-commands.
+     * Returns the model of a class with {@link CommandDefinition}, and of its sub-commands.
      *
      * @param factory creates the object of a command
      */
     public static CommandSpec ofCommand(Class<?> type, Function<Class<?>, Object> factory) {
-        Command declared = type.getAnnotation(Command.class);
+        CommandDefinition declared = type.getAnnotation(CommandDefinition.class);
         CommandSpec command =
                 ofFields(factory.apply(type)).name(declared.name()).exitCodeOnInvalidInput(declared.usageStatus());
         command.usageMessage()
@@ -76,50 +76,50 @@ public final class Declarations {
             addFields(type.getSuperclass(), owner, model);
         }
         for (Field field : type.getDeclaredFields()) {
-            Variable variable = new Variable(owner, field);
+            FieldBinding binding = new FieldBinding(owner, field);
             if (field.isAnnotationPresent(Option.class)) {
-                model.addOption(option(field.getAnnotation(Option.class), variable));
+                model.addOption(option(field.getAnnotation(Option.class), binding));
             } else if (field.isAnnotationPresent(Argument.class)) {
-                model.addPositional(argument(field.getAnnotation(Argument.class), variable));
+                model.addPositional(argument(field.getAnnotation(Argument.class), binding));
             } else if (field.isAnnotationPresent(OptionGroup.class)) {
-                model.addMixin(field.getName(), ofFields(variable.get()));
+                model.addMixin(field.getName(), ofFields(binding.get()));
             } else if (field.getType() == CommandSpec.class) {
-                variable.set(model);
+                binding.set(model);
             }
         }
     }
 
-    private static OptionSpec option(Option declared, Variable variable) {
+    private static OptionSpec option(Option declared, FieldBinding binding) {
         OptionSpec.Builder option = OptionSpec.builder(declared.name())
                 .paramLabel(declared.label())
                 .description(declared.description())
                 .defaultValue(declared.defaultValue().isEmpty() ? null : declared.defaultValue())
-                // A flag has one value too. ArgumentRules adds it if the user leaves it out.
+                // A flag has one value too. ArgumentPreprocessor adds it if the user leaves it out.
                 .arity("1")
-                .userObject(variable.field())
-                .type(variable.field().getType())
-                .auxiliaryTypes(variable.valueType())
-                .initialValue(variable.get())
-                .getter(variable)
-                .setter(variable);
+                .userObject(binding.field())
+                .type(binding.field().getType())
+                .auxiliaryTypes(binding.valueType())
+                .initialValue(binding.get())
+                .getter(binding)
+                .setter(binding);
         for (var converter : declared.converter()) {
             option.converters(create(converter));
         }
         return option.build();
     }
 
-    private static PositionalParamSpec argument(Argument declared, Variable variable) {
-        String end = variable.field().getType() == List.class ? "..*" : "";
+    private static PositionalParamSpec argument(Argument declared, FieldBinding binding) {
+        String end = binding.field().getType() == List.class ? "..*" : "";
         return PositionalParamSpec.builder()
                 .paramLabel(declared.label())
                 .index(declared.index() + end)
                 .arity((declared.optional() ? "0.." : "1..") + (end.isEmpty() ? "1" : "*"))
                 .required(!declared.optional())
-                .type(variable.field().getType())
-                .auxiliaryTypes(variable.valueType())
-                .initialValue(variable.get())
-                .getter(variable)
-                .setter(variable)
+                .type(binding.field().getType())
+                .auxiliaryTypes(binding.valueType())
+                .initialValue(binding.get())
+                .getter(binding)
+                .setter(binding)
                 .build();
     }
 
@@ -131,9 +131,9 @@ public final class Declarations {
         }
     }
 
-    /** A field of one object. */
+    /** Binds an option or argument to a field of one object. */
     @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // picocli's interfaces have these signatures.
-    private record Variable(Object owner, Field field) implements IGetter, ISetter {
+    private record FieldBinding(Object owner, Field field) implements IGetter, ISetter {
         /** Returns the type of the field, or that of the values in its list or optional. */
         Class<?> valueType() {
             return field.getGenericType() instanceof ParameterizedType container

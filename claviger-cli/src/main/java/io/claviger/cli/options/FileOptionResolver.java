@@ -12,7 +12,7 @@ import java.util.Map;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Turns the values of the options that name files into absolute paths. */
-public final class FileOptions {
+public final class FileOptionResolver {
     /** The value of an option that stands for no port or no file. */
     public static final String OFF = "off";
 
@@ -24,7 +24,7 @@ public final class FileOptions {
 
     private final FileNames names;
 
-    FileOptions(Map<String, String> environment) {
+    FileOptionResolver(Map<String, String> environment) {
         this.names = new FileNames(environment);
     }
 

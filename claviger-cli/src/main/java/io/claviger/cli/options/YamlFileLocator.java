@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds configuration files, whose names end with {@code .yaml} or {@code .yml}. If both exist, the first counts. */
-public final class YamlNames {
+/** Finds configuration files, whose names end with {@code .yaml} or {@code .yml}. If both exist, the first is used. */
+public final class YamlFileLocator {
     private static final String LONG = ".yaml";
     private static final String SHORT = ".yml";
 
-    private YamlNames() {}
+    private YamlFileLocator() {}
 
     /** Returns the file of a directory that has this name with either ending. If there is none, it has the given name. */
     public static Path in(Path folder, String name) {
         Path file = folder.resolve(name);
-        return exists(file) ? file : twin(file).orElse(file);
+        return exists(file) ? file : withOtherExtension(file).orElse(file);
     }
 
     /** Returns the files that exist, at most one for each directory. */
@@ -35,21 +35,21 @@ public final class YamlNames {
 
     /** Returns a warning if a file hides the one with the other ending. */
     public static Optional<String> warning(Path file) {
-        Optional<Path> twin = twin(file);
-        return twin.isEmpty() || isSame(file, twin.get())
+        Optional<Path> alternative = withOtherExtension(file);
+        return alternative.isEmpty() || isSame(file, alternative.get())
                 ? Optional.empty()
-                : Optional.of("ignoring " + twin.get() + ", because " + file.getFileName()
+                : Optional.of("ignoring " + alternative.get() + ", because " + file.getFileName()
                         + " is beside it. Keep only one of the two");
     }
 
     /** Returns the file with the other ending; empty if it does not exist. */
-    static Optional<Path> twin(Path file) {
+    static Optional<Path> withOtherExtension(Path file) {
         String name = file.toString();
         if (!name.endsWith(LONG) && !name.endsWith(SHORT)) {
             return Optional.empty();
         }
-        Path twin = Path.of(name.substring(0, name.lastIndexOf('.')).concat(name.endsWith(LONG) ? SHORT : LONG));
-        return exists(twin) ? Optional.of(twin) : Optional.empty();
+        Path alternative = Path.of(name.substring(0, name.lastIndexOf('.')).concat(name.endsWith(LONG) ? SHORT : LONG));
+        return exists(alternative) ? Optional.of(alternative) : Optional.empty();
     }
 
     /** A broken link counts, so that reading it fails. Otherwise the command would use another server. */

@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.cli.options.TypedWords.Word;
+import io.claviger.cli.options.ArgumentSplitter.ParsedWord;
 import io.claviger.internal.Booleans;
 import io.claviger.internal.Durations;
 import java.time.Duration;
@@ -14,10 +14,11 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Finds the words that their position shows to be mistakes: {@code m} in {@code --wait 10 m nightly}, or {@code -h} in
- * {@code run nightly ./backup.sh -h}. {@link SuspectNames} finds those that their characters give away.
+ * Finds the words of a command line that are mistakes because of their position: {@code m} in {@code --wait 10 m
+ * nightly}, or {@code -h} in {@code run nightly ./backup.sh -h}. {@link SuspectNameDetector} finds those that are
+ * mistakes because of their characters.
  */
-public final class StrayWords {
+public final class MisplacedArgumentDetector {
     /** The message for {@code run} without {@code --}. */
     public static final String NO_COMMAND = "no command. Write it after '--': claviger run NAME -- COMMAND";
 
@@ -28,12 +29,12 @@ public final class StrayWords {
 
     private final CommandSpec command;
     private final boolean hasSeparator;
-    private final List<Word> words;
+    private final List<ParsedWord> words;
 
-    StrayWords(CommandSpec command, List<String> args) {
+    MisplacedArgumentDetector(CommandSpec command, List<String> args) {
         this.command = command;
-        this.hasSeparator = args.contains(TypedWords.SEPARATOR);
-        this.words = TypedWords.of(command, args);
+        this.hasSeparator = args.contains(ArgumentSplitter.SEPARATOR);
+        this.words = ArgumentSplitter.of(command, args);
     }
 
     /**
@@ -43,30 +44,30 @@ public final class StrayWords {
      * @throws BadOptionException if a word would be misread
      */
     public static List<String> check(ParseResult parsed, CommandSpec command) {
-        StrayWords line = new StrayWords(command, parsed.originalArgs());
+        MisplacedArgumentDetector line = new MisplacedArgumentDetector(command, parsed.originalArgs());
         line.checkHelp();
         // Only run takes any number of names. For the other commands, one word too many is an error anyway.
-        if (!line.isRun() || asksForHelp(parsed)) {
+        if (!line.isRun() || requestsHelp(parsed)) {
             return List.of();
         }
         if (!line.hasSeparator) {
             throw new BadOptionException(line.missingCommand());
         }
-        boolean isLiteral = command.findOption(SuspectNames.LITERAL).getValue();
+        boolean isLiteral = command.findOption(SuspectNameDetector.LITERAL).getValue();
         return isLiteral ? List.of() : line.checkNames();
     }
 
-    private static boolean asksForHelp(ParseResult parsed) {
+    private static boolean requestsHelp(ParseResult parsed) {
         return parsed.isUsageHelpRequested()
                 || parsed.isVersionHelpRequested()
-                || (parsed.hasSubcommand() && asksForHelp(parsed.subcommand()));
+                || (parsed.hasSubcommand() && requestsHelp(parsed.subcommand()));
     }
 
     /** Returns the first word that is neither an argument nor an option of the command. */
     Optional<String> unknownOption() {
         return words.stream()
                 .filter(word -> word.option() == null && !word.isArgument())
-                .map(Word::text)
+                .map(ParsedWord::text)
                 .findFirst();
     }
 
@@ -76,8 +77,8 @@ public final class StrayWords {
             return Optional.of(missingCommand());
         }
         for (int at = 0; at < words.size(); at++) {
-            Word word = words.get(at);
-            Optional<String> problem = word.option() == null ? SuspectNames.ofOption(word.text()) : Optional.empty();
+            ParsedWord word = words.get(at);
+            Optional<String> problem = word.option() == null ? SuspectNameDetector.ofOption(word.text()) : Optional.empty();
             if (problem.isEmpty() && word.isArgument() && !isRun() && hasArgumentsToSpare()) {
                 problem = partOfOption(at);
             }
@@ -99,7 +100,7 @@ public final class StrayWords {
     /** Returns the number of arguments before a position. */
     private int arguments(int end) {
         int count = 0;
-        for (Word word : words.subList(0, end)) {
+        for (ParsedWord word : words.subList(0, end)) {
             count += word.isArgument() ? 1 : 0;
         }
         return count;
@@ -108,7 +109,7 @@ public final class StrayWords {
     /** The help ends with status 0, which would hide that the work was not done. */
     private void checkHelp() {
         for (int at = 0; at < words.size(); at++) {
-            Word word = words.get(at);
+            ParsedWord word = words.get(at);
             if (word.option() == null || !word.option().usageHelp()) {
                 continue;
             }
@@ -129,12 +130,12 @@ public final class StrayWords {
         }
     }
 
-    /** Says that {@code --} is missing, or names the word in its place. */
+    /** Reports that {@code --} is missing, or names the word in its place. */
     private String missingCommand() {
-        for (Word word : words) {
+        for (ParsedWord word : words) {
             if (word.option() == null) {
-                Optional<String> problem = word.isArgument() ? SuspectNames.problem(word.text()) : Optional.empty();
-                problem = problem.isPresent() ? problem : SuspectNames.ofOption(word.text());
+                Optional<String> problem = word.isArgument() ? SuspectNameDetector.problem(word.text()) : Optional.empty();
+                problem = problem.isPresent() ? problem : SuspectNameDetector.ofOption(word.text());
                 if (problem.isPresent()) {
                     return NO_COMMAND + ". " + problem.get();
                 }
@@ -152,15 +153,15 @@ public final class StrayWords {
             }
             Optional<String> option = optionWithoutHyphens(at);
             if (option.isPresent()) {
-                throw SuspectNames.refusal(option.get());
+                throw SuspectNameDetector.refusal(option.get());
             }
             Optional<String> part = partOfOption(at);
             if (++seen < names && part.isPresent()) {
-                throw SuspectNames.refusal(part.get());
+                throw SuspectNameDetector.refusal(part.get());
             }
             if (part.isPresent()) {
                 warnings.add("WARNING: '" + words.get(at).text() + "' is taken as one more lock. " + part.get() + ". "
-                        + SuspectNames.LITERAL + " omits this warning");
+                        + SuspectNameDetector.LITERAL + " omits this warning");
             }
         }
         return warnings;

@@ -4,10 +4,10 @@ import io.claviger.internal.StrayCharacters;
 import java.util.Optional;
 
 /**
- * Finds the names of locks and records that were probably not meant so. Word processors replace hyphens, blanks and
+ * Finds the names of locks and records that are probably mistakes. Word processors replace hyphens, blanks and
  * quotation marks, and files of variables leave line ends behind. Such a name would silently be another lock.
  */
-public final class SuspectNames {
+public final class SuspectNameDetector {
     /** The option that switches all checks of names off. */
     public static final String LITERAL = "--literal";
 
@@ -22,12 +22,12 @@ public final class SuspectNames {
     /** The quotation marks that Unicode does not class as initial or final ones. */
     private static final String OTHER_QUOTES = "\"'„‚＂＇";
 
-    private SuspectNames() {}
+    private SuspectNameDetector() {}
 
     /**
      * Checks a name or a key.
      *
-     * @throws BadOptionException if it was probably not meant so
+     * @throws BadOptionException if it is probably a mistake
      */
     public static void check(String name) {
         Optional<String> problem = problem(name);
@@ -36,7 +36,7 @@ public final class SuspectNames {
         }
     }
 
-    /** Returns the exception for a word that would become a name. It says how to use such a name. */
+    /** Returns the exception for a word that would become a name. It explains how to use such a name. */
     static BadOptionException refusal(String problem) {
         return new BadOptionException(problem + ". If this really is the name, add " + LITERAL);
     }
@@ -75,7 +75,7 @@ public final class SuspectNames {
         if (name.isEmpty()) {
             return Optional.empty();
         }
-        // A name can begin with a plain hyphen only after "--", where it is meant so.
+        // A name can begin with a plain hyphen only after "--", where it is intended.
         if (beginsWithOtherDash(name)) {
             return ofOption(name);
         }
@@ -117,7 +117,7 @@ public final class SuspectNames {
             char c = option.charAt(i);
             typed.append(isDash(c) ? '-' : c);
         }
-        return TypedWords.SEPARATOR + typed.toString().replaceFirst("^-+", "");
+        return ArgumentSplitter.SEPARATOR + typed.toString().replaceFirst("^-+", "");
     }
 
     /** Returns whether a word begins with a character that only looks like a hyphen. */

@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.cli.options.OptionSources.Value;
+import io.claviger.cli.options.OptionSources.SourcedValue;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.Typos;
@@ -15,14 +15,14 @@ import picocli.CommandLine.Model.OptionSpec;
 /**
  * Reads a configuration file: one YAML mapping of option keys to values. A value means the same as on the command line.
  */
-public final class ConfigFile {
+public final class ConfigFileReader {
     /** Matches text that YAML reads unchanged without quotation marks. */
     private static final Pattern PLAIN_YAML = Pattern.compile("(?!null$)[A-Za-z0-9/][A-Za-z0-9/._-]*");
 
     /** The keys whose values are lists of addresses. */
     private static final Set<String> LISTS = Set.of("url", "cluster", "trusted-proxy");
 
-    private ConfigFile() {}
+    private ConfigFileReader() {}
 
     /**
      * Reads a file.
@@ -31,9 +31,9 @@ public final class ConfigFile {
      * @return the values by key, in the order of the file
      * @throws BadOptionException if the file cannot be read, is not a flat mapping, or has an unknown or repeated key
      */
-    public static Map<String, Value> read(String file, List<String> keys) {
-        Map<String, Value> values = new LinkedHashMap<>();
-        for (FlatYaml.Entry entry : FlatYaml.read(file, LISTS)) {
+    public static Map<String, SourcedValue> read(String file, List<String> keys) {
+        Map<String, SourcedValue> values = new LinkedHashMap<>();
+        for (FlatYamlParser.Entry entry : FlatYamlParser.read(file, LISTS)) {
             if (!keys.contains(entry.key())) {
                 throw bad(
                         file,
@@ -43,13 +43,13 @@ public final class ConfigFile {
                                         .map(nearest -> ". Did you mean " + nearest + "?")
                                         .orElse("; known are " + String.join(", ", keys)));
             }
-            values.put(entry.key(), new Value(entry.value(), file + line(entry.line()), folderOf(file)));
+            values.put(entry.key(), new SourcedValue(entry.value(), file + line(entry.line()), folderOf(file)));
         }
         return values;
     }
 
     /** Reads a file with these options. */
-    static Map<String, Value> readOptions(String file, List<OptionSpec> options) {
+    static Map<String, SourcedValue> readOptions(String file, List<OptionSpec> options) {
         return read(file, options.stream().map(OptionSources::key).toList());
     }
 
@@ -59,7 +59,7 @@ public final class ConfigFile {
 
     /** Returns a text as a YAML value, in quotation marks if it needs them. */
     public static String yaml(String text) {
-        if (text.chars().anyMatch(ConfigFile::needsEscape)) {
+        if (text.chars().anyMatch(ConfigFileReader::needsEscape)) {
             StringBuilder escaped = new StringBuilder("\"");
             for (int i = 0; i < text.length(); i++) {
                 char c = text.charAt(i);

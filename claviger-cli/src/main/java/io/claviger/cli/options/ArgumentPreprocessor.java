@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Rules for arguments that picocli does not have:
+ * Rewrites the arguments of a command by rules that picocli does not have:
  *
  * <ul>
  *   <li>Options may stand before the name of their command: {@code claviger --url lock1 ls}.
@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.OptionSpec;
  *
  * <p>The rules change the arguments of a command before picocli reads them.
  */
-public final class ArgumentRules implements IParameterPreprocessor {
+public final class ArgumentPreprocessor implements IParameterPreprocessor {
     /** The long form of the request for the version. */
     public static final String VERSION = "--version";
 
@@ -52,7 +52,7 @@ public final class ArgumentRules implements IParameterPreprocessor {
                 stack.set(i, stack.get(i) + "=true");
             }
         }
-        if (asksForVersion(stack, command)) {
+        if (requestsVersion(stack, command)) {
             info.put("versionHelpRequested", true);
             stack.clear();
             return true;
@@ -60,7 +60,7 @@ public final class ArgumentRules implements IParameterPreprocessor {
         return false;
     }
 
-    private static boolean asksForVersion(List<String> stack, CommandSpec command) {
+    private static boolean requestsVersion(List<String> stack, CommandSpec command) {
         int at = stack.size() - 1;
         while (at >= 0 && stack.get(at).startsWith("-") && !stack.get(at).equals("--")) {
             if (isVersion(stack.get(at))) {

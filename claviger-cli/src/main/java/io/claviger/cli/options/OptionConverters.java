@@ -14,16 +14,16 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Converts the texts of options into values. All messages name the text and an example. */
-public final class Converters {
+public final class OptionConverters {
     /** The largest int is reserved: it is the capacity of reader-writer locks. */
     private static final int MAX_COUNT = Integer.MAX_VALUE - 1;
 
-    private Converters() {}
+    private OptionConverters() {}
 
     public static void register(CommandLine line) {
         register(line, boolean.class, Boolean.class, of(Booleans::parse));
-        register(line, int.class, Integer.class, Converters::count);
-        register(line, long.class, Long.class, Converters::number);
+        register(line, int.class, Integer.class, OptionConverters::count);
+        register(line, long.class, Long.class, OptionConverters::number);
         line.registerConverter(Duration.class, of(Durations::parse));
     }
 
@@ -33,7 +33,7 @@ public final class Converters {
     }
 
     /** Converts a text that can have no stray characters, such as the name of a host. It removes them. */
-    public static final class Word implements ITypeConverter<String> {
+    public static final class TrimmingConverter implements ITypeConverter<String> {
         @Override
         public String convert(String text) {
             return StrayCharacters.remove(text);

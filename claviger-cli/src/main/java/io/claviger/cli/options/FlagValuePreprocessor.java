@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
  * Lets a flag take a value only after an equals sign. In {@code --no-wait=false} the flag has a value. In
  * {@code --no-wait nightly} the second word is an operand.
  */
-public final class AttachedFlag implements IParameterPreprocessor {
+public final class FlagValuePreprocessor implements IParameterPreprocessor {
     @Override
     @SuppressWarnings("JdkObsolete") // picocli's interface requires a Stack.
     public boolean preprocess(Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Recognizes the URLs of databases, and removes passwords from URLs. Loads no driver. */
-public final class Urls {
+public final class ConnectionUrls {
     /**
      * Matches all that is meant as a database, also in forms that are then refused: other JDBC URLs, and libpq's keywords.
      * {@code postgres:7654} is a server on the host {@code postgres}.
@@ -34,7 +34,7 @@ public final class Urls {
 
     private static final String HIDDEN = "***";
 
-    private Urls() {}
+    private ConnectionUrls() {}
 
     /** Returns whether the text of {@code --url} names a database. */
     public static boolean isDatabase(String url) {
@@ -43,8 +43,8 @@ public final class Urls {
 
     /** Returns a valid URL without its passwords, for a printed command. The other options stay. */
     public static String withoutPassword(String url) {
-        String place = QUERY.split(url, 2)[0];
-        return place.replaceFirst("(?s)(://[^/?:]*):.*@", "$1@")
+        String location = QUERY.split(url, 2)[0];
+        return location.replaceFirst("(?s)(://[^/?:]*):.*@", "$1@")
                 + query(url, option -> !option.matches("(?is)[\\w-]*password=.*"));
     }
 
@@ -85,10 +85,10 @@ public final class Urls {
     }
 
     private static String query(String url, Predicate<String> keeps) {
-        String[] placeAndQuery = QUERY.split(url, 2);
-        String query = placeAndQuery.length == 1
+        String[] locationAndQuery = QUERY.split(url, 2);
+        String query = locationAndQuery.length == 1
                 ? ""
-                : Arrays.stream(placeAndQuery[1].split("&")).filter(keeps).collect(Collectors.joining("&"));
+                : Arrays.stream(locationAndQuery[1].split("&")).filter(keeps).collect(Collectors.joining("&"));
         return query.isEmpty() ? "" : "?" + query;
     }
 

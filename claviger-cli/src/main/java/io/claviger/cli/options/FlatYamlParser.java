@@ -37,13 +37,13 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  * <p>The values are texts as they are written in the file. So an option means the same in a file as on the command
  * line. For example, older versions of YAML would read {@code off} as a boolean.
  */
-final class FlatYaml {
+final class FlatYamlParser {
     private static final int MAX_BYTES = 64 * 1024;
 
     private final String file;
     private final Set<String> lists;
 
-    private FlatYaml(String file, Set<String> lists) {
+    private FlatYamlParser(String file, Set<String> lists) {
         this.file = file;
         this.lists = lists;
     }
@@ -63,7 +63,7 @@ final class FlatYaml {
      * @throws BadOptionException if the file cannot be read, is not a flat mapping, repeats a name, or lacks a value
      */
     static List<Entry> read(String file, Set<String> lists) {
-        FlatYaml yaml = new FlatYaml(file, lists);
+        FlatYamlParser yaml = new FlatYamlParser(file, lists);
         return yaml.compose().map(yaml::all).orElse(List.of());
     }
 
@@ -80,7 +80,7 @@ final class FlatYaml {
             // The parser calls itself for each level, without a limit.
             throw bad(0, "is nested too deeply");
         } catch (MarkedYamlEngineException e) {
-            int line = e.getProblemMark().map(FlatYaml::line).orElse(0);
+            int line = e.getProblemMark().map(FlatYamlParser::line).orElse(0);
             if (text.lines().skip(Math.max(0, line - 1)).limit(1).anyMatch(written -> written.contains("\t"))) {
                 throw bad(line, "is not YAML. Replace the tabs with spaces");
             }
@@ -108,8 +108,8 @@ final class FlatYaml {
             throw bad(
                     0,
                     "no such file"
-                            + YamlNames.twin(Path.of(file))
-                                    .map(twin -> ". Did you mean " + OneLine.of(twin.toString()) + "?")
+                            + YamlFileLocator.withOtherExtension(Path.of(file))
+                                    .map(alternative -> ". Did you mean " + OneLine.of(alternative.toString()) + "?")
                                     .orElse(""));
         } catch (AccessDeniedException e) {
             throw bad(0, "permission denied. Let this user read it");
@@ -207,12 +207,12 @@ final class FlatYaml {
     }
 
     private BadOptionException bad(int line, String problem) {
-        return ConfigFile.bad(file, line, problem);
+        return ConfigFileReader.bad(file, line, problem);
     }
 
     /** Returns the line of a node, from 1; 0 if it is unknown. */
     private static int line(Node node) {
-        return node.getStartMark().map(FlatYaml::line).orElse(0);
+        return node.getStartMark().map(FlatYamlParser::line).orElse(0);
     }
 
     private static int line(Mark mark) {
