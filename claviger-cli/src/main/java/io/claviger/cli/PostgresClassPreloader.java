@@ -1,7 +1,7 @@
 package io.claviger.cli;
 
 import io.claviger.ClavigerException;
-import io.claviger.cli.output.QuietLogs;
+import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.postgresql.PostgresConfig;
 import java.io.File;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class PostgresClassPreloader {
     private PostgresClassPreloader() {}
 
     static void run() {
-        QuietLogs.install();
+        LibraryLogSilencer.install();
         try {
             PostgresConfig.of(System.getProperty(PROPERTY)).toBuilder()
                     .lazy(false)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.claviger.ServerAddress;
 import io.claviger.cli.options.ConfigFileReader;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteConfig;
 import io.claviger.dynamodb.DynamoConfig;
 import io.claviger.dynamodb.items.Seconds;
@@ -97,8 +97,8 @@ class ReadersPropertyTest {
                                             Durations.format(duration), Seconds.inWords(duration), duration.toString()))
                                     .allSatisfy(text ->
                                             assertThat(Durations.parse(text)).isEqualTo(duration));
-                            String age = LockWords.age(duration);
-                            assertThat(LockWords.age(Durations.parse(age))).isEqualTo(age);
+                            String age = LockFormatter.age(duration);
+                            assertThat(LockFormatter.age(Durations.parse(age))).isEqualTo(age);
                             long micros = duration.toNanos() / 1_000;
                             assertThat(Durations.parse(String.format(Locale.ROOT, "%,d \u00b5s", micros)))
                                     .hasNanos(micros * 1_000);

@@ -4,7 +4,7 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
-import io.claviger.cli.output.QuietLogs;
+import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.DerivedNames;
 import io.claviger.server.access.AccessFile;
@@ -49,7 +49,7 @@ final class AccessCheckCommand extends AccessFileCommand {
     @Override
     int run(Path file) throws BadSecurityFileException {
         Need operation = operationFor(valid(() -> Permission.role(role)));
-        QuietLogs.install();
+        LibraryLogSilencer.install();
         AccessFile access = AccessFile.open(file, true);
         AccessRules rules = access.rules();
         Identity identity = identityName.equals(Identity.SHARED)

@@ -8,10 +8,10 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.server.access.AccessRules;
 import io.claviger.server.access.Identity;
 import io.claviger.server.access.Identity.Credentials;
@@ -48,10 +48,10 @@ final class AccessListCommand extends AccessFileCommand {
         List<Identity> identities = AccessRules.read(file, true).identities();
         identities.forEach(this::warnOfPatterns);
         if (format.json) {
-            Json.printList(out(), "identities", list -> identities.forEach(identity -> list.accept(json(identity))));
+            JsonPrinter.printList(out(), "identities", list -> identities.forEach(identity -> list.accept(json(identity))));
             return 0;
         }
-        Table table = new Table(COLUMNS, columns());
+        TablePrinter table = new TablePrinter(COLUMNS, columns());
         for (Identity identity : identities) {
             List<Permission> permissions = identity.permissions();
             for (int row = 0; row == 0 || row < permissions.size(); row++) {

@@ -2,8 +2,8 @@ package io.claviger.cli.admin;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.Report;
@@ -26,7 +26,7 @@ final class AdminJson {
         JsonObject json = new JsonObject();
         json.addProperty("name", lock.name());
         json.addProperty(
-                "kind", LockWords.isReaderWriter(lock) ? "reader-writer" : lock.capacity() == 1 ? "lock" : "semaphore");
+                "kind", LockFormatter.isReaderWriter(lock) ? "reader-writer" : lock.capacity() == 1 ? "lock" : "semaphore");
         json.addProperty("capacity", lock.capacity());
         json.addProperty("available", lock.available());
         json.addProperty("waiting", lock.waiting());
@@ -51,7 +51,7 @@ final class AdminJson {
             JsonObject waiter = new JsonObject();
             waiter.addProperty("position", i + 1);
             addClaim(waiter, claims.get(i));
-            waiter.addProperty("waiting_seconds", Json.seconds(claims.get(i).age()));
+            waiter.addProperty("waiting_seconds", JsonPrinter.seconds(claims.get(i).age()));
             waiters.add(waiter);
         }
         json.add("waiters", waiters);
@@ -94,8 +94,8 @@ final class AdminJson {
         json.addProperty("label", session.label());
         json.addProperty("kind", kind(session));
         json.addProperty("attachment", session.attachment());
-        json.addProperty("age_seconds", Json.seconds(session.age()));
-        json.addProperty("ends_in_seconds", Json.seconds(session.left().orElse(null)));
+        json.addProperty("age_seconds", JsonPrinter.seconds(session.age()));
+        json.addProperty("ends_in_seconds", JsonPrinter.seconds(session.left().orElse(null)));
         json.addProperty("claims", session.claims());
         return json;
     }
@@ -105,7 +105,7 @@ final class AdminJson {
         json.addProperty("server", server);
         json.addProperty("version", status.version());
         json.addProperty("commit", commit.orElse(null));
-        json.addProperty("uptime_seconds", Json.seconds(status.uptime()));
+        json.addProperty("uptime_seconds", JsonPrinter.seconds(status.uptime()));
         json.addProperty("durability", status.durability());
         JsonArray fronts = new JsonArray();
         status.fronts().forEach(front -> {
@@ -148,8 +148,8 @@ final class AdminJson {
         JsonObject json = new JsonObject();
         addClaim(json, holder);
         json.addProperty("token", holder.token().orElse(0));
-        json.addProperty("held_seconds", Json.seconds(holder.age()));
-        json.addProperty("lease_left_seconds", Json.seconds(holder.leaseLeft().orElse(null)));
+        json.addProperty("held_seconds", JsonPrinter.seconds(holder.age()));
+        json.addProperty("lease_left_seconds", JsonPrinter.seconds(holder.leaseLeft().orElse(null)));
         json.addProperty("revoked", holder.revoked());
         json.addProperty("parked", holder.parked());
         json.addProperty("kept", holder.kept());

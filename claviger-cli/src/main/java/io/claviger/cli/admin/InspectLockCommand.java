@@ -7,7 +7,7 @@ import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
+import io.claviger.cli.output.JsonPrinter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Report;
@@ -56,7 +56,7 @@ abstract class InspectLockCommand extends AdminCommand {
                 literal.check(lock);
             }
             if (format.json) {
-                Json.print(
+                JsonPrinter.print(
                         out(),
                         AdminJson.withItems(
                                 report.map(AdminJson::report).orElseGet(() -> AdminJson.free(lock)), items));

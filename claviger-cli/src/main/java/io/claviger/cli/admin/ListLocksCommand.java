@@ -8,11 +8,11 @@ import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Lock;
 import io.claviger.client.RemoteAdmin.LockPage;
@@ -53,19 +53,19 @@ public final class ListLocksCommand extends AdminCommand {
     }
 
     /** Returns an empty table of locks for a terminal with this many columns. */
-    public static Table table(int columns) {
-        return new Table(COLUMNS, columns);
+    public static TablePrinter table(int columns) {
+        return new TablePrinter(COLUMNS, columns);
     }
 
     /** Returns the row of a lock in {@link #table}. */
     public static List<String> row(Lock lock) {
         return List.of(
                 lock.name(),
-                LockWords.holders(lock),
+                LockFormatter.holders(lock),
                 lock.holders().isEmpty()
                         ? ""
-                        : LockWords.age(lock.holders().get(0).age()),
-                lock.waiting() == 0 ? "" : LockWords.number(lock.waiting()));
+                        : LockFormatter.age(lock.holders().get(0).age()),
+                lock.waiting() == 0 ? "" : LockFormatter.number(lock.waiting()));
     }
 
     private boolean hasLocks(RemoteAdmin admin) {
@@ -90,14 +90,14 @@ public final class ListLocksCommand extends AdminCommand {
         try (RemoteAdmin admin = open()) {
             literal.checkPrefix(prefix, () -> hasLocks(admin));
             if (format.json) {
-                Json.printList(out(), "locks", list -> forEachLock(admin, lock -> list.accept(AdminJson.lock(lock))));
+                JsonPrinter.printList(out(), "locks", list -> forEachLock(admin, lock -> list.accept(AdminJson.lock(lock))));
                 return 0;
             }
-            Table table = table(columns());
+            TablePrinter table = table(columns());
             forEachLock(admin, lock -> table.add(out(), row(lock)));
             if (!table.finish(out())) {
                 printError("no lock is in use"
-                        + (prefix.isEmpty() ? "" : " whose name begins with " + LockWords.quoted(prefix)));
+                        + (prefix.isEmpty() ? "" : " whose name begins with " + LockFormatter.quoted(prefix)));
             }
             return 0;
         }

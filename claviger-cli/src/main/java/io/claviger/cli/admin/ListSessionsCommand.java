@@ -5,11 +5,11 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Session;
 import io.claviger.internal.SessionIds;
@@ -41,13 +41,13 @@ public final class ListSessionsCommand extends AdminCommand {
     protected int run() {
         try (RemoteAdmin admin = open()) {
             if (format.json) {
-                Json.printList(
+                JsonPrinter.printList(
                         out(),
                         "sessions",
                         list -> admin.forEachSession(session -> list.accept(AdminJson.session(session))));
                 return 0;
             }
-            Table table = new Table(COLUMNS, columns());
+            TablePrinter table = new TablePrinter(COLUMNS, columns());
             admin.forEachSession(session -> table.add(out(), row(session)));
             if (!table.finish(out())) {
                 printError("no client is connected");
@@ -61,8 +61,8 @@ public final class ListSessionsCommand extends AdminCommand {
                 SessionIds.text(session.id()),
                 session.label(),
                 AdminJson.kind(session),
-                LockWords.age(session.age()),
-                session.left().map(LockWords::age).orElse("-"),
-                LockWords.number(session.claims()));
+                LockFormatter.age(session.age()),
+                session.left().map(LockFormatter::age).orElse("-"),
+                LockFormatter.number(session.claims()));
     }
 }

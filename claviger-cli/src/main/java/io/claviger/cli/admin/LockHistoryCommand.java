@@ -8,11 +8,11 @@ import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.wire.HistoryEvent;
 import java.time.Duration;
@@ -72,17 +72,17 @@ public final class LockHistoryCommand extends AdminCommand {
             }
             Collections.reverse(events);
             if (format.json) {
-                Json.printList(out(), "events", list -> events.forEach(event -> list.accept(json(event))));
+                JsonPrinter.printList(out(), "events", list -> events.forEach(event -> list.accept(json(event))));
                 return 0;
             }
-            Table table = new Table(COLUMNS, columns());
+            TablePrinter table = new TablePrinter(COLUMNS, columns());
             events.forEach(event -> table.add(out(), row(event)));
             if (!table.finish(out())) {
                 // The server leaves out the events of all names for which the caller lacks the role read.
                 printError(
                         name.isEmpty()
                                 ? "there is no event that this client may read"
-                                : "nothing has happened yet to " + LockWords.quoted(name));
+                                : "nothing has happened yet to " + LockFormatter.quoted(name));
             }
             return 0;
         }
@@ -93,14 +93,14 @@ public final class LockHistoryCommand extends AdminCommand {
                 TIME.format(Instant.ofEpochMilli(event.timeMillis())),
                 event.title(),
                 event.lock(),
-                event.client().isEmpty() ? "" : LockWords.process(event.client()),
+                event.client().isEmpty() ? "" : LockFormatter.process(event.client()),
                 details(event));
     }
 
     private static String details(HistoryEvent event) {
         List<String> details = new ArrayList<>();
         if (event.heldMillis() != HistoryEvent.NONE) {
-            details.add("after " + LockWords.age(Duration.ofMillis(event.heldMillis())));
+            details.add("after " + LockFormatter.age(Duration.ofMillis(event.heldMillis())));
         }
         if (event.exitStatus() > 0) {
             details.add("exit status " + event.exitStatus());
@@ -120,7 +120,7 @@ public final class LockHistoryCommand extends AdminCommand {
         json.addProperty("token", event.token());
         json.addProperty(
                 "held_seconds",
-                event.heldMillis() == HistoryEvent.NONE ? null : Json.seconds(Duration.ofMillis(event.heldMillis())));
+                event.heldMillis() == HistoryEvent.NONE ? null : JsonPrinter.seconds(Duration.ofMillis(event.heldMillis())));
         json.addProperty("exit_status", event.exitStatus() == HistoryEvent.NONE ? null : event.exitStatus());
         json.addProperty("detail", emptyToNull(event.detail()));
         return json;

@@ -2,10 +2,10 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.CommandDefinition;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
@@ -36,18 +36,18 @@ public final class ShowLockCommand extends InspectLockCommand {
     @Override
     void print(Report report) {
         Lock lock = report.lock();
-        out().println(TerminalText.of(lock.name()) + " is a " + LockWords.kind(lock));
-        Table holders = new Table(HOLDERS, columns());
+        out().println(TerminalText.of(lock.name()) + " is a " + LockFormatter.kind(lock));
+        TablePrinter holders = new TablePrinter(HOLDERS, columns());
         lock.holders().forEach(holder -> holders.add(holderRow(lock, holder)));
         print(holders);
-        LockWords.unlisted(lock).ifPresent(out()::println);
+        LockFormatter.unlisted(lock).ifPresent(out()::println);
         printWaiters(report);
     }
 
     @Override
     void printPool(String name, List<PoolItemFinder.TakenItem> items, Optional<Report> queue) {
-        out().println(LockWords.pool(name, items.size(), queue));
-        Table holders = new Table(after(new Column("ITEM", Align.CUT), HOLDERS), columns());
+        out().println(LockFormatter.pool(name, items.size(), queue));
+        TablePrinter holders = new TablePrinter(after(new Column("ITEM", Align.CUT), HOLDERS), columns());
         items.forEach(taken -> holders.add(after(taken.item(), holderRow(taken.lock(), taken.holder()))));
         print(holders);
         queue.ifPresent(this::printWaiters);
@@ -59,18 +59,18 @@ public final class ShowLockCommand extends InspectLockCommand {
 
     private void printWaiters(Report report) {
         Lock lock = report.lock();
-        Table waiters = new Table(WAITERS, columns());
+        TablePrinter waiters = new TablePrinter(WAITERS, columns());
         lock.waiters()
-                .forEach(waiter -> waiters.add(List.of(LockWords.who(lock, waiter), LockWords.age(waiter.age()))));
+                .forEach(waiter -> waiters.add(List.of(LockFormatter.who(lock, waiter), LockFormatter.age(waiter.age()))));
         print(waiters);
         int more = lock.waiting() - lock.waiters().size();
         if (more > 0) {
-            out().println("… and " + LockWords.number(more) + " more");
+            out().println("… and " + LockFormatter.number(more) + " more");
         }
-        LockWords.deadlock(report).ifPresent(line -> out().printf("%n%s%n", line));
+        LockFormatter.deadlock(report).ifPresent(line -> out().printf("%n%s%n", line));
     }
 
-    private void print(Table table) {
+    private void print(TablePrinter table) {
         if (!table.isEmpty()) {
             out().println();
             table.finish(out());
@@ -79,9 +79,9 @@ public final class ShowLockCommand extends InspectLockCommand {
 
     private static List<String> holderRow(Lock lock, Claim holder) {
         return List.of(
-                LockWords.who(lock, holder) + LockWords.mark(holder),
-                LockWords.age(holder.age()),
-                holder.leaseLeft().map(LockWords::age).orElse("-"),
+                LockFormatter.who(lock, holder) + LockFormatter.mark(holder),
+                LockFormatter.age(holder.age()),
+                holder.leaseLeft().map(LockFormatter::age).orElse("-"),
                 holder.token().isPresent() ? Long.toString(holder.token().getAsLong()) : "-");
     }
 }

@@ -6,8 +6,8 @@ import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
@@ -43,7 +43,7 @@ public final class StatusCommand extends AdminCommand {
             List<String> full = admin.fullResources();
             Optional<String> commit = admin.commit();
             if (format.json) {
-                Json.print(out(), AdminJson.status(admin.server().toString(), status, commit, full));
+                JsonPrinter.print(out(), AdminJson.status(admin.server().toString(), status, commit, full));
             } else {
                 line("server", admin.server().toString());
                 full.forEach(resource -> line("problem", Shortage.messageOf(resource)));
@@ -55,7 +55,7 @@ public final class StatusCommand extends AdminCommand {
 
     private void print(ServerStatus status, Optional<String> commit) {
         line("version", Version.text(status.version(), commit));
-        line("uptime", LockWords.age(status.uptime()));
+        line("uptime", LockFormatter.age(status.uptime()));
         line(
                 "durability",
                 Durability.VOLATILE.is(status.durability())
@@ -65,11 +65,11 @@ public final class StatusCommand extends AdminCommand {
                 .forEach(front -> line(
                         "listener",
                         front.name() + " " + front.address() + ", "
-                                + LockWords.counted(front.connections(), "connection")));
+                                + LockFormatter.counted(front.connections(), "connection")));
         printUse(status);
         line("last index", Long.toString(status.lastIndex()));
         line("last token", Long.toString(status.lastToken()));
-        line("heap", LockWords.mebibytes(status.heapUsed()) + " of " + LockWords.mebibytes(status.heapMax()));
+        line("heap", LockFormatter.mebibytes(status.heapUsed()) + " of " + LockFormatter.mebibytes(status.heapMax()));
     }
 
     private void printDatabase(DatabaseBackend backend, ServerStatus status) {
@@ -77,23 +77,23 @@ public final class StatusCommand extends AdminCommand {
         String schema = backend.schema();
         Optional<String> pause = backend.pause(connectionSettings());
         if (format.json) {
-            Json.print(out(), AdminJson.databaseStatus(database, schema, status, pause.isPresent()));
+            JsonPrinter.print(out(), AdminJson.databaseStatus(database, schema, status, pause.isPresent()));
             return;
         }
         line("database", database);
         pause.ifPresent(text -> line("problem", text));
         line("schema", schema);
         line("version", status.version());
-        line("uptime", LockWords.age(status.uptime()));
+        line("uptime", LockFormatter.age(status.uptime()));
         line("durability", status.durability());
         printUse(status);
     }
 
     private void printUse(ServerStatus status) {
-        line("locks", LockWords.number(status.locks()) + " in use");
-        line("holders", LockWords.number(status.holders()));
-        line("waiters", LockWords.number(status.waiters()));
-        line("sessions", LockWords.number(status.sessions()));
+        line("locks", LockFormatter.number(status.locks()) + " in use");
+        line("holders", LockFormatter.number(status.holders()));
+        line("waiters", LockFormatter.number(status.waiters()));
+        line("sessions", LockFormatter.number(status.sessions()));
     }
 
     private void line(String title, String value) {

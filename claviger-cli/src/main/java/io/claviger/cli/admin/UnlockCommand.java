@@ -10,7 +10,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Claim;
@@ -88,7 +88,7 @@ public final class UnlockCommand extends AdminCommand {
                 printError(TerminalText.of(lock) + (inUse ? " is in use, but " + selection.absent() : " is free already"));
                 return NOTHING;
             }
-            String outcome = "revoked " + TerminalText.of(lock) + " from " + LockWords.counted(count, "holder")
+            String outcome = "revoked " + TerminalText.of(lock) + " from " + LockFormatter.counted(count, "holder")
                     + ". It is free ";
             if (now) {
                 out().println(outcome + "now");

@@ -2,7 +2,7 @@ package io.claviger.cli.admin;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.CommandDefinition;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
@@ -31,23 +31,23 @@ public final class WhyLockedCommand extends InspectLockCommand {
 
     @Override
     void printPool(String name, List<PoolItemFinder.TakenItem> items, Optional<Report> queue) {
-        out().println(LockWords.pool(name, items.size(), queue) + ".");
+        out().println(LockFormatter.pool(name, items.size(), queue) + ".");
         for (PoolItemFinder.TakenItem taken : items) {
             Claim holder = taken.holder();
-            out().println("  " + TerminalText.of(taken.item()) + ": " + LockWords.process(holder) + ", for "
-                    + LockWords.age(holder.age()) + LockWords.mark(holder));
+            out().println("  " + TerminalText.of(taken.item()) + ": " + LockFormatter.process(holder) + ", for "
+                    + LockFormatter.age(holder.age()) + LockFormatter.mark(holder));
         }
         // A caller that has passed the queue and finds no free item waits for all items.
         int next =
                 items.stream().mapToInt(taken -> taken.lock().waiting()).max().orElse(0);
         if (next > 0) {
-            out().println(LockWords.counted(next, "client") + " will get the next free item"
+            out().println(LockFormatter.counted(next, "client") + " will get the next free item"
                     + (next == 1 ? "." : "s."));
         }
         queue.map(Report::lock)
                 .filter(lock -> next == 0 || lock.waiting() > 0)
                 .ifPresent(lock -> out().println(waiters(lock)));
-        queue.flatMap(LockWords::deadlock).ifPresent(out()::println);
+        queue.flatMap(LockFormatter::deadlock).ifPresent(out()::println);
         String unlock = "claviger unlock --all" + serverOption();
         ShellWords.command(unlock, items.get(0).lock().name())
                 .ifPresent(command -> out().println("To take one item back: " + command));
@@ -71,14 +71,14 @@ public final class WhyLockedCommand extends InspectLockCommand {
             holders.stream()
                     .limit(MAX_LISTED)
                     .forEach(holder ->
-                            lines.add("  " + LockWords.who(lock, holder) + ", for " + LockWords.age(holder.age())));
+                            lines.add("  " + LockFormatter.who(lock, holder) + ", for " + LockFormatter.age(holder.age())));
             if (holders.size() > MAX_LISTED) {
-                lines.add("  … and " + LockWords.number(holders.size() - MAX_LISTED) + " more");
+                lines.add("  … and " + LockFormatter.number(holders.size() - MAX_LISTED) + " more");
             }
-            LockWords.unlisted(lock).ifPresent(lines::add);
+            LockFormatter.unlisted(lock).ifPresent(lines::add);
             lines.add(waiters(lock));
         }
-        LockWords.deadlock(report).ifPresent(lines::add);
+        LockFormatter.deadlock(report).ifPresent(lines::add);
         if (holders.stream().anyMatch(Claim::revoked)) {
             lines.add("An administrator has revoked it. It is free when its holder confirms, or when its lease ends.");
         } else if (!holders.isEmpty()) {
@@ -91,10 +91,10 @@ public final class WhyLockedCommand extends InspectLockCommand {
 
     private static String holder(Lock lock, Claim holder) {
         if (holder.kept()) {
-            return LockWords.kept(holder, lock.name()) + ".";
+            return LockFormatter.kept(holder, lock.name()) + ".";
         }
-        return LockWords.who(lock, holder) + " has held " + TerminalText.of(lock.name()) + " for "
-                + LockWords.age(holder.age()) + ".";
+        return LockFormatter.who(lock, holder) + " has held " + TerminalText.of(lock.name()) + " for "
+                + LockFormatter.age(holder.age()) + ".";
     }
 
     private static String waiters(Lock lock) {
@@ -102,9 +102,9 @@ public final class WhyLockedCommand extends InspectLockCommand {
             return "No client waits.";
         }
         Claim first = lock.waiters().get(0);
-        String waited = LockWords.who(lock, first) + ", has waited " + LockWords.age(first.age()) + ".";
+        String waited = LockFormatter.who(lock, first) + ", has waited " + LockFormatter.age(first.age()) + ".";
         return lock.waiting() == 1
                 ? "1 client waits: " + waited
-                : LockWords.number(lock.waiting()) + " clients wait. The first, " + waited;
+                : LockFormatter.number(lock.waiting()) + " clients wait. The first, " + waited;
     }
 }

@@ -14,8 +14,8 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.client.RemoteAdmin;
@@ -92,7 +92,7 @@ public final class BenchCommand extends AdminCommand {
                 return signal.status();
             }
             if (format.json) {
-                Json.print(out(), json(setup, results));
+                JsonPrinter.print(out(), json(setup, results));
             }
             return 0;
         }
@@ -197,7 +197,7 @@ public final class BenchCommand extends AdminCommand {
     private void line(int threads, String names, double rate, String unit, String what, LatencyPercentiles times, String more) {
         if (signal() == null) {
             out().println(TerminalText.padRight(
-                            LockWords.counted(threads, "thread") + (names.isEmpty() ? "" : ", " + names), 26)
+                            LockFormatter.counted(threads, "thread") + (names.isEmpty() ? "" : ", " + names), 26)
                     + String.format(Locale.ROOT, "%,12.0f %-12s %-8s", rate, unit, what)
                     + String.format(Locale.ROOT, " p50 %,8.0f µs   p99 %,8.0f µs", times.p50Micros(), times.p99Micros())
                     + more);
@@ -212,17 +212,17 @@ public final class BenchCommand extends AdminCommand {
         json.addProperty(
                 "durability", setup.status().map(ServerStatus::durability).orElse(null));
         json.addProperty("same_machine", setup.sameMachine());
-        json.addProperty("warm_up_seconds", Json.seconds(WARM_UP));
-        json.addProperty("counted_seconds", Json.seconds(setup.duration()));
+        json.addProperty("warm_up_seconds", JsonPrinter.seconds(WARM_UP));
+        json.addProperty("counted_seconds", JsonPrinter.seconds(setup.duration()));
         json.add("own_names", cycles(results.ownNames()));
         json.add("one_thread", cycles(results.oneThread()));
         LoadResult one = results.oneName();
         JsonObject handOffs = new JsonObject();
         handOffs.addProperty("threads", one.threads());
-        handOffs.addProperty("hand_offs_per_second", Json.decimal(one.handOffsPerSecond()));
-        handOffs.addProperty("hand_off_p50_micros", Json.decimal(one.handOff().p50Micros()));
-        handOffs.addProperty("hand_off_p99_micros", Json.decimal(one.handOff().p99Micros()));
-        handOffs.addProperty("fairness", Json.decimal(one.fairness()));
+        handOffs.addProperty("hand_offs_per_second", JsonPrinter.decimal(one.handOffsPerSecond()));
+        handOffs.addProperty("hand_off_p50_micros", JsonPrinter.decimal(one.handOff().p50Micros()));
+        handOffs.addProperty("hand_off_p99_micros", JsonPrinter.decimal(one.handOff().p99Micros()));
+        handOffs.addProperty("fairness", JsonPrinter.decimal(one.fairness()));
         json.add("one_name", handOffs);
         return json;
     }
@@ -230,9 +230,9 @@ public final class BenchCommand extends AdminCommand {
     private static JsonObject cycles(LoadResult result) {
         JsonObject json = new JsonObject();
         json.addProperty("threads", result.threads());
-        json.addProperty("cycles_per_second", Json.decimal(result.cyclesPerSecond()));
-        json.addProperty("acquire_p50_micros", Json.decimal(result.acquire().p50Micros()));
-        json.addProperty("acquire_p99_micros", Json.decimal(result.acquire().p99Micros()));
+        json.addProperty("cycles_per_second", JsonPrinter.decimal(result.cyclesPerSecond()));
+        json.addProperty("acquire_p50_micros", JsonPrinter.decimal(result.acquire().p50Micros()));
+        json.addProperty("acquire_p99_micros", JsonPrinter.decimal(result.acquire().p99Micros()));
         return json;
     }
 }

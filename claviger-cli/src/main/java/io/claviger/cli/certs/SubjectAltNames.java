@@ -1,7 +1,7 @@
 package io.claviger.cli.certs;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.tls.Der;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -43,7 +43,7 @@ public record SubjectAltNames(Set<String> names) {
         Set<String> names = new LinkedHashSet<>();
         for (String host : hosts) {
             if (!NAME.matcher(host).matches() && address(host).isEmpty()) {
-                throw new BadOptionException(LockWords.quoted(host)
+                throw new BadOptionException(LockFormatter.quoted(host)
                         + " is not the name or address of a host, such as lock1 or 192.0.2.7. Write it without a port");
             }
             checkUsable(host);
@@ -62,7 +62,7 @@ public record SubjectAltNames(Set<String> names) {
         } catch (IllegalArgumentException unusable) {
             String rule = host.contains("_") ? "an underscore" : "more than 63 characters between two dots";
             throw new BadOptionException(
-                    LockWords.quoted(host) + " cannot be in a certificate: Java refuses a host name with " + rule
+                    LockFormatter.quoted(host) + " cannot be in a certificate: Java refuses a host name with " + rule
                             + ". Give the host another name, or use its address");
         }
     }

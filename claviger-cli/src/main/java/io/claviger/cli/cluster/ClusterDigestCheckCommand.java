@@ -6,10 +6,10 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.StateComparison;
@@ -45,7 +45,7 @@ final class ClusterDigestCheckCommand extends ClusterAdminCommand {
     int run(RemoteAdmin admin) {
         StateComparison found = admin.compareStates();
         if (format.json) {
-            Json.print(out(), json(found));
+            JsonPrinter.print(out(), json(found));
         } else {
             print(found);
         }
@@ -57,7 +57,7 @@ final class ClusterDigestCheckCommand extends ClusterAdminCommand {
     }
 
     private void print(StateComparison found) {
-        Table table = new Table(COLUMNS, columns());
+        TablePrinter table = new TablePrinter(COLUMNS, columns());
         for (StateComparison.Node node : found.nodes()) {
             String digest = node.digest()
                     .map(all -> all.substring(0, Math.min(all.length(), SHOWN_DIGITS)))

@@ -6,10 +6,10 @@ import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.NodeDetails;
 import io.claviger.client.RemoteAdmin;
@@ -50,7 +50,7 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
         boolean hasOldLeader = nodes.stream().allMatch(node -> node.version().isEmpty());
         print(hasOldLeader ? withVersionOfLeader(nodes, admin.status().version()) : nodes);
         if (!format.json) {
-            PrintWriter to = columns() == Table.UNLIMITED ? err() : out();
+            PrintWriter to = columns() == TablePrinter.UNLIMITED ? err() : out();
             to.println(
                     hasOldLeader
                             ? "The leader runs 0.1.0, which cannot tell whether a node may stop."
@@ -101,14 +101,14 @@ final class ClusterStatusCommand extends ClusterAdminCommand {
 
     private void print(List<NodeDetails> nodes) {
         if (format.json) {
-            Json.printList(out(), "nodes", each -> nodes.forEach(node -> each.accept(json(node))));
+            JsonPrinter.printList(out(), "nodes", each -> nodes.forEach(node -> each.accept(json(node))));
             return;
         }
         int width = columns();
-        boolean isTerminal = width != Table.UNLIMITED;
+        boolean isTerminal = width != TablePrinter.UNLIMITED;
         // Scripts, such as the Helm chart of 0.1.0, expect the state at the end of the line.
         int shown = isTerminal ? COLUMNS.size() : COLUMNS_FOR_SCRIPTS;
-        Table table = new Table(COLUMNS.subList(0, shown), width);
+        TablePrinter table = new TablePrinter(COLUMNS.subList(0, shown), width);
         for (NodeDetails node : nodes) {
             List<String> cells = List.of(node.name(), node.address(), node.state(), lag(node), version(node));
             table.add(out(), cells.subList(0, shown));

@@ -2,9 +2,9 @@ package io.claviger.cli.cluster;
 
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.CliContext;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.Node;
 import java.util.List;
@@ -33,7 +33,7 @@ abstract class MembershipChangeCommand extends ClusterAdminCommand {
     }
 
     private void print(List<Node> nodes) {
-        Table table = new Table(COLUMNS, columns());
+        TablePrinter table = new TablePrinter(COLUMNS, columns());
         for (Node node : nodes) {
             table.add(out(), List.of(node.name(), node.address(), node.state()));
         }

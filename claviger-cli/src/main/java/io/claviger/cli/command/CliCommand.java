@@ -1,7 +1,7 @@
 package io.claviger.cli.command;
 
 import io.claviger.ClavigerException;
-import io.claviger.cli.output.Table;
+import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public abstract class CliCommand implements Callable<Integer> {
             int status = run();
             out().flush();
             return status;
-        } catch (Table.OutputClosedException e) {
+        } catch (TablePrinter.OutputClosedException e) {
             return 0;
         } catch (ClavigerException e) {
             printError(TerminalText.of(e.getMessage() + context.hintForJob(e)));
@@ -81,7 +81,7 @@ public abstract class CliCommand implements Callable<Integer> {
         return failed instanceof AccessDeniedException ? message + ": permission denied" : message;
     }
 
-    /** Returns the number of columns of the terminal, or {@link Table#UNLIMITED} if there is no terminal. */
+    /** Returns the number of columns of the terminal, or {@link TablePrinter#UNLIMITED} if there is no terminal. */
     protected final int columns() {
         return Terminal.columns(context.environment());
     }

@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.ConnectionUrls;
-import io.claviger.cli.output.QuietLogs;
+import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.ConnectDetails;
@@ -111,7 +111,7 @@ public final class DatabaseBackend extends Backend {
 
     private synchronized PostgresConfig parsed() {
         if (parsed == null) {
-            QuietLogs.install();
+            LibraryLogSilencer.install();
             try {
                 parsed = PostgresConfig.of(url());
             } catch (IllegalArgumentException e) {

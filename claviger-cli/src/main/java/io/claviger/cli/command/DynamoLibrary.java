@@ -2,7 +2,7 @@ package io.claviger.cli.command;
 
 import io.claviger.LockClient;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.QuietLogs;
+import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.dynamodb.DynamoConfig;
 import io.netty.util.internal.logging.InternalLoggerFactory;
@@ -22,7 +22,7 @@ public final class DynamoLibrary implements DynamoClientProvider {
 
     /** Disables the logs of libraries, also of the Netty in the AWS SDK. Call this method before the SDK is used. */
     public static void disableLogs() {
-        QuietLogs.install();
+        LibraryLogSilencer.install();
         InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     }
 

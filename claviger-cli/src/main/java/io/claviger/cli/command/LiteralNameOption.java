@@ -4,7 +4,7 @@ import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.SuspectNameDetector;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -56,7 +56,7 @@ public final class LiteralNameOption {
     /** Refuses the value of an option if it has something like {@code $NAME} or {@code $(NAME)}, as in {@link #refuse}. */
     public void refuseVariables(String option, String value) {
         if (value.matches("(?s).*\\$[({A-Za-z_].*")) {
-            refuse(option, LockWords.quoted(value) + " has a variable or a command that was not replaced by its value");
+            refuse(option, LockFormatter.quoted(value) + " has a variable or a command that was not replaced by its value");
         }
     }
 

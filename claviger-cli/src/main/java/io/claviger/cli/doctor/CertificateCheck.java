@@ -1,7 +1,7 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.cli.certs.SubjectAltNames;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.internal.ShellWords;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class CertificateCheck {
                     "The certificate of " + whose + " expired on " + day(end) + ". " + renew(certificate, Stream.of()));
         } else if (end.isBefore(now.plus(NOTICE))) {
             findings.fault("The certificate of " + whose + " expires in "
-                    + LockWords.counted(Duration.between(now, end).toDays(), "day") + ". "
+                    + LockFormatter.counted(Duration.between(now, end).toDays(), "day") + ". "
                     + renew(certificate, Stream.of()));
         } else if (start.isAfter(now)) {
             findings.fault("The certificate of " + whose + " is not valid before " + day(start)

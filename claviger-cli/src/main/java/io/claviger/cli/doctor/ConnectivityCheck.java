@@ -12,7 +12,7 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
 import io.claviger.cli.command.ServerBackend;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.CommandExit;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
@@ -114,7 +114,7 @@ final class ConnectivityCheck {
         try {
             ServerStatus status = status(config, isNode);
             findings.ok("The server " + server + " responds. Version " + status.version() + ", up "
-                    + LockWords.age(status.uptime()));
+                    + LockFormatter.age(status.uptime()));
             if (ConnectionSettings.isThisHost(server.host())) {
                 status.fronts()
                         .forEach(front -> localPorts.add(
@@ -195,7 +195,7 @@ final class ConnectivityCheck {
             long end = System.currentTimeMillis();
             Duration difference = Duration.ofMillis(Math.max(0, Math.max(start - serverTime, serverTime - end)));
             if (difference.compareTo(CLOCK_TOLERANCE) > 0) {
-                findings.fault("The clock of this host is " + LockWords.age(difference)
+                findings.fault("The clock of this host is " + LockFormatter.age(difference)
                         + (serverTime > end ? " behind" : " ahead of") + " that of the server."
                         + " Set both by a time service, for example with: timedatectl set-ntp true");
             } else {

@@ -3,7 +3,7 @@ package io.claviger.cli.doctor;
 import io.claviger.ClavigerException;
 import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.DatabaseBackend;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteAdmin.ServerStatus;
 import io.claviger.postgresql.PostgresSchema;
@@ -20,7 +20,7 @@ final class DatabaseCheck {
         try (RemoteAdmin admin = database.openAdmin(connection)) {
             ServerStatus status = admin.status();
             findings.ok("The database " + database.describe() + " responds. " + status.version() + ", up "
-                    + LockWords.age(status.uptime()));
+                    + LockFormatter.age(status.uptime()));
             findings.ok("It is a primary, and this role may use the schema " + database.schema());
             if (ProtocolTexts.schemaVersionIn(status.version()).orElse(PostgresSchema.VERSION)
                     < PostgresSchema.VERSION) {

@@ -13,7 +13,7 @@ import io.claviger.cli.options.OptionGroup;
 import io.claviger.cli.options.OptionSources;
 import io.claviger.cli.options.UsageErrors;
 import io.claviger.cli.options.YamlFileLocator;
-import io.claviger.cli.output.QuietLogs;
+import io.claviger.cli.output.LibraryLogSilencer;
 import io.claviger.cli.serve.ServeCommand;
 import io.claviger.server.ServerConfig;
 import java.io.IOException;
@@ -68,7 +68,7 @@ public final class DoctorCommand extends CliCommand {
 
     @Override
     protected int run() throws InterruptedException {
-        QuietLogs.install();
+        LibraryLogSilencer.install();
         FindingsPrinter findings = new FindingsPrinter(out(), columns());
         UsageErrors errors = new UsageErrors((OptionSources) spec.defaultValueProvider());
         List<Path> clients = existing(ClientConfigFiles.NAME, findings);

@@ -1,7 +1,7 @@
 package io.claviger.cli.doctor;
 
 import io.claviger.ServerAddress;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.internal.SystemError;
 import io.claviger.server.ClusterConfig;
 import io.claviger.server.ListenAddress;
@@ -136,10 +136,10 @@ final class ServerSetupCheck {
                 findings.fault("The server cannot write to the data directory " + directory
                         + ". Change its owner, or choose another data-dir.");
             } else if (free < MIN_DISK_BYTES) {
-                findings.fault("The disk of " + directory + " has only " + LockWords.mebibytes(free)
+                findings.fault("The disk of " + directory + " has only " + LockFormatter.mebibytes(free)
                         + " left. Free some space, or the server soon refuses new locks.");
             } else {
-                findings.ok("The disk of " + directory + " has " + LockWords.mebibytes(free) + " left");
+                findings.ok("The disk of " + directory + " has " + LockFormatter.mebibytes(free) + " left");
             }
         } catch (IOException failed) {
             findings.fault("The data directory " + directory + " cannot be used: " + failed.getMessage());

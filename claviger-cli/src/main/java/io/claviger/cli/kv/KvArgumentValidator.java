@@ -4,7 +4,7 @@ import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.engine.Limits;
 import io.claviger.internal.JsonPosition;
 import io.claviger.kv.KeyValueStore;
@@ -34,7 +34,7 @@ public final class KvArgumentValidator {
     private static String representable(String what, String text, int maxLength) {
         if (text.indexOf('\uFFFD') >= 0) {
             throw new BadOptionException(
-                    "the locale cannot represent the " + what + " " + LockWords.quoted(text) + ". Set LC_ALL=C.UTF-8");
+                    "the locale cannot represent the " + what + " " + LockFormatter.quoted(text) + ". Set LC_ALL=C.UTF-8");
         }
         if (!Limits.isWellFormed(text, maxLength)) {
             throw new BadOptionException(

@@ -11,7 +11,7 @@ import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.KeyValueStore;
 
@@ -90,7 +90,7 @@ abstract class KvBaseCommand extends CliCommand {
 
     /** Reports that there is no such record, and returns the exit status for it. */
     final int absent(String key) {
-        printError("there is no record " + LockWords.quoted(key));
+        printError("there is no record " + LockFormatter.quoted(key));
         return NOTHING;
     }
 
@@ -101,11 +101,11 @@ abstract class KvBaseCommand extends CliCommand {
     }
 
     private static String versionNow(KeyValueStore store, String key) {
-        String record = "the record " + LockWords.quoted(key);
+        String record = "the record " + LockFormatter.quoted(key);
         try {
             return store.get(key)
                     .map(entry -> record + " has version " + entry.version())
-                    .orElse("there is no record " + LockWords.quoted(key) + ", which counts as version 0");
+                    .orElse("there is no record " + LockFormatter.quoted(key) + ", which counts as version 0");
         } catch (ClavigerException e) {
             // The current version is unknown. The message still states that nothing was changed.
             return record + " has another version";

@@ -5,7 +5,7 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.kv.KeyValueStore;
 import java.util.OptionalLong;
 
@@ -48,7 +48,7 @@ final class KvDeleteCommand extends KvBaseCommand {
     }
 
     private int deleted() {
-        out().println("deleted " + LockWords.quoted(key));
+        out().println("deleted " + LockFormatter.quoted(key));
         return 0;
     }
 }

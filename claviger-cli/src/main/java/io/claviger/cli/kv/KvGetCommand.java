@@ -6,8 +6,8 @@ import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.Table;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.SystemError;
@@ -54,7 +54,7 @@ final class KvGetCommand extends KvBaseCommand {
     }
 
     private int printJson(Entry entry) {
-        Json.print(out(), KvRecordJson.entry(entry));
+        JsonPrinter.print(out(), KvRecordJson.entry(entry));
         return 0;
     }
 
@@ -70,7 +70,7 @@ final class KvGetCommand extends KvBaseCommand {
             return 0;
         } catch (IOException e) {
             if (SystemError.of(e) == SystemError.BROKEN_PIPE) {
-                throw new Table.OutputClosedException();
+                throw new TablePrinter.OutputClosedException();
             }
             printError("the value cannot be written to standard output: "
                     + TerminalText.of(String.valueOf(e.getMessage())));

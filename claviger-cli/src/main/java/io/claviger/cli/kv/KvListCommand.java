@@ -5,11 +5,11 @@ import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
@@ -63,7 +63,7 @@ final class KvListCommand extends KvBaseCommand {
     }
 
     private int printJson(KeyValueStore store) {
-        Json.printList(
+        JsonPrinter.printList(
                 out(),
                 "records",
                 list -> store.entries(prefix, PAGES).forEach(entry -> list.accept(KvRecordJson.entry(entry))));
@@ -71,13 +71,13 @@ final class KvListCommand extends KvBaseCommand {
     }
 
     private int print(KeyValueStore store) {
-        Table table = new Table(COLUMNS, columns());
+        TablePrinter table = new TablePrinter(COLUMNS, columns());
         for (Entry entry : store.entries(prefix, PAGES)) {
             table.add(out(), row(entry));
         }
         if (!table.finish(out())) {
             printError("there is no record"
-                    + (prefix.isEmpty() ? "" : " whose key begins with " + LockWords.quoted(prefix)));
+                    + (prefix.isEmpty() ? "" : " whose key begins with " + LockFormatter.quoted(prefix)));
         }
         return 0;
     }
@@ -87,8 +87,8 @@ final class KvListCommand extends KvBaseCommand {
         return List.of(
                 entry.key(),
                 Long.toString(entry.version()),
-                LockWords.number(entry.value().length()),
-                entry.timeLeft().map(LockWords::age).orElse("-"),
+                LockFormatter.number(entry.value().length()),
+                entry.timeLeft().map(LockFormatter::age).orElse("-"),
                 text == null ? "(binary)" : TerminalText.cut(TerminalText.of(text), MAX_SHOWN_LENGTH));
     }
 }

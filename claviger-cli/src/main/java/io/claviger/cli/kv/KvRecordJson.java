@@ -1,7 +1,7 @@
 package io.claviger.cli.kv;
 
 import com.google.gson.JsonObject;
-import io.claviger.cli.output.Json;
+import io.claviger.cli.output.JsonPrinter;
 import io.claviger.kv.Entry;
 import io.claviger.kv.Value;
 import java.util.Base64;
@@ -16,7 +16,7 @@ public final class KvRecordJson {
         JsonObject json = new JsonObject();
         json.addProperty("key", entry.key());
         json.addProperty("version", entry.version());
-        json.addProperty("ends_in_seconds", Json.seconds(entry.timeLeft().orElse(null)));
+        json.addProperty("ends_in_seconds", JsonPrinter.seconds(entry.timeLeft().orElse(null)));
         json.addProperty("value", text);
         json.addProperty(
                 "value_base64",

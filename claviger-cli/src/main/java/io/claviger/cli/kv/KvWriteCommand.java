@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
+import io.claviger.cli.output.JsonPrinter;
 import io.claviger.kv.Entry;
 import io.claviger.kv.KeyValueStore;
 import io.claviger.kv.PutOptions;
@@ -58,7 +58,7 @@ abstract class KvWriteCommand extends KvBaseCommand {
             JsonObject json = new JsonObject();
             json.addProperty("key", written.key());
             json.addProperty("version", written.version());
-            Json.print(out(), json);
+            JsonPrinter.print(out(), json);
         } else {
             out().println("version " + written.version());
         }

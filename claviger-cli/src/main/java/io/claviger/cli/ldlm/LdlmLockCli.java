@@ -2,7 +2,7 @@ package io.claviger.cli.ldlm;
 
 import io.claviger.ClavigerException;
 import io.claviger.ServerAddress;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Exit;
 import io.claviger.client.RemoteAdmin;
@@ -127,7 +127,7 @@ public final class LdlmLockCli {
         while (!page.locks().isEmpty()) {
             for (Lock lock : page.locks()) {
                 lock.holders().forEach(holder -> line(lock, holder));
-                LockWords.unlisted(lock).ifPresent(cut -> err.print(cut + "\n"));
+                LockFormatter.unlisted(lock).ifPresent(cut -> err.print(cut + "\n"));
                 any |= !lock.holders().isEmpty();
             }
             // The reader may have closed the output.
@@ -162,7 +162,7 @@ public final class LdlmLockCli {
                 .filter(holder -> key.isEmpty() || key.equals(holder.key()))
                 .toList();
         if (key.isPresent() && chosen.isEmpty()) {
-            return fail(LockWords.unlisted(found.get().lock())
+            return fail(LockFormatter.unlisted(found.get().lock())
                     .map(cut -> "failed to unlock lock: " + cut + " Use claviger unlock --now --key")
                     .orElse("failed to unlock lock: invalid lock key"));
         }

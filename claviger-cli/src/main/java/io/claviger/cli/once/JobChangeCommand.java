@@ -3,7 +3,7 @@ package io.claviger.cli.once;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.command.LockNameValidator;
 import io.claviger.cli.options.Argument;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import java.util.List;
 
 /** Base class of the commands that change the records of one job. */
@@ -31,6 +31,6 @@ abstract class JobChangeCommand extends JobRunsCommand {
 
     /** Reports a job without records, and returns the exit status. The job's name follows the start of the message. */
     final int noJob(String start, String job) {
-        return notFound(start + LockWords.quoted(job) + ". To see the jobs: claviger once check", job);
+        return notFound(start + LockFormatter.quoted(job) + ". To see the jobs: claviger once check", job);
     }
 }

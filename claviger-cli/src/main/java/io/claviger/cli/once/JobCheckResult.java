@@ -1,11 +1,11 @@
 package io.claviger.cli.once;
 
 import com.google.gson.JsonObject;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.internal.Durations;
 import io.claviger.once.JobRun;
 import io.claviger.once.JobStatus;
@@ -106,7 +106,7 @@ record JobCheckResult(String name, String state, Optional<JobStatus> status, Str
     private static Optional<String> describeOffScheduleStarts(JobStatus job) {
         JobRun run = job.lastRun();
         return job.idleStarts()
-                .map(idle -> LockWords.counted(idle.count(), "start") + " since then did nothing, the last at "
+                .map(idle -> LockFormatter.counted(idle.count(), "start") + " since then did nothing, the last at "
                         + utc(idle.last()) + " on " + idle.host()
                         + ". Does its scheduler have another schedule or zone?")
                 .or(() -> job.occurrence()
@@ -124,16 +124,16 @@ record JobCheckResult(String name, String state, Optional<JobStatus> status, Str
     }
 
     private static String age(Instant time, Instant now) {
-        return LockWords.age(time.isAfter(now) ? Duration.ZERO : Duration.between(time, now));
+        return LockFormatter.age(time.isAfter(now) ? Duration.ZERO : Duration.between(time, now));
     }
 
     /** Prints a table for people, or JSON. */
     static void print(PrintWriter out, List<JobCheckResult> jobs, boolean asJson) {
         if (asJson) {
-            Json.printList(out, "jobs", list -> jobs.forEach(job -> list.accept(job.json())));
+            JsonPrinter.printList(out, "jobs", list -> jobs.forEach(job -> list.accept(job.json())));
             return;
         }
-        Table table = new Table(COLUMNS, Table.UNLIMITED);
+        TablePrinter table = new TablePrinter(COLUMNS, TablePrinter.UNLIMITED);
         for (JobCheckResult job : jobs) {
             String success = job.status
                     .flatMap(JobStatus::lastSuccess)

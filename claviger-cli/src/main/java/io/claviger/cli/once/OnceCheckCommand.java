@@ -9,7 +9,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Table;
+import io.claviger.cli.output.TablePrinter;
 import io.claviger.once.JobRuns;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,7 +92,7 @@ final class OnceCheckCommand extends JobRunsCommand {
             List<JobCheckResult> jobs = check(runs, Instant.now());
             try {
                 print(jobs);
-            } catch (Table.OutputClosedException closed) {
+            } catch (TablePrinter.OutputClosedException closed) {
                 // The status must indicate the result, even if nothing reads the lines.
             }
             if (jobs.isEmpty()) {

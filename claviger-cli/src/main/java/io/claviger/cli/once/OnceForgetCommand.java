@@ -7,7 +7,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.once.JobRuns;
 import io.claviger.once.Once;
 import java.util.Optional;
@@ -57,7 +57,7 @@ final class OnceForgetCommand extends JobChangeCommand {
 
     private int forgetJob(JobRuns runs, String job) {
         if (runs.forgetAll(job)) {
-            out().println("forgot all runs of " + LockWords.quoted(job) + ". No check expects it, until it runs again");
+            out().println("forgot all runs of " + LockFormatter.quoted(job) + ". No check expects it, until it runs again");
             return 0;
         }
         return noJob("there is no run of ", job);
@@ -70,7 +70,7 @@ final class OnceForgetCommand extends JobChangeCommand {
             throw new BadOptionException(String.valueOf(invalid.getMessage()));
         }
         return withRuns(runs -> {
-            String run = LockWords.quoted(job) + " with the key " + LockWords.quoted(key);
+            String run = LockFormatter.quoted(job) + " with the key " + LockFormatter.quoted(key);
             if (runs.forget(job, key)) {
                 out().println("forgot " + run + ". It can run again");
                 return 0;

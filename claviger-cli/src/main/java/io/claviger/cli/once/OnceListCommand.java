@@ -7,11 +7,11 @@ import io.claviger.cli.options.Argument;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.once.JobRun;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,14 +59,14 @@ final class OnceListCommand extends JobRunsCommand {
             List<JobRun> found = runs.last(prefix, last);
             literal.checkPrefix(prefix, () -> !found.isEmpty());
             if (format.json) {
-                Json.printList(out(), "runs", list -> found.forEach(run -> list.accept(json(run))));
+                JsonPrinter.printList(out(), "runs", list -> found.forEach(run -> list.accept(json(run))));
                 return 0;
             }
-            Table table = new Table(COLUMNS, columns());
+            TablePrinter table = new TablePrinter(COLUMNS, columns());
             found.forEach(run -> table.add(out(), row(run)));
             if (!table.finish(out())) {
                 printError("no run-once job has run"
-                        + (prefix.isEmpty() ? "" : " whose name begins with " + LockWords.quoted(prefix)));
+                        + (prefix.isEmpty() ? "" : " whose name begins with " + LockFormatter.quoted(prefix)));
             }
             return 0;
         });
@@ -82,9 +82,9 @@ final class OnceListCommand extends JobRunsCommand {
                 run.key(),
                 run.state().word() + (status == 0 ? "" : " (" + status + ")"),
                 run.host(),
-                LockWords.number(run.attempts()),
+                LockFormatter.number(run.attempts()),
                 minute(run.started()),
-                duration.map(LockWords::age).orElse("-"));
+                duration.map(LockFormatter::age).orElse("-"));
     }
 
     /** Other programs rely on the names of the fields: add fields, but never rename them. */
@@ -96,7 +96,7 @@ final class OnceListCommand extends JobRunsCommand {
         json.addProperty("host", run.host());
         json.addProperty("attempts", run.attempts());
         json.addProperty("started", run.started().toString());
-        json.addProperty("duration_seconds", Json.seconds(run.duration().orElse(null)));
+        json.addProperty("duration_seconds", JsonPrinter.seconds(run.duration().orElse(null)));
         json.addProperty(
                 "exit_status", run.exitStatus().isPresent() ? run.exitStatus().getAsInt() : null);
         json.addProperty("token", run.token());

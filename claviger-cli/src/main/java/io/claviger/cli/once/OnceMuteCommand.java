@@ -6,7 +6,7 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -48,7 +48,7 @@ final class OnceMuteCommand extends JobChangeCommand {
             if (!runs.mute(job, time, now)) {
                 return noJob("there is no job ", job);
             }
-            out().println(LockWords.quoted(job)
+            out().println(LockFormatter.quoted(job)
                     + (time.isZero() ? " is not muted" : " is muted until " + minute(now.plus(time)) + " UTC"));
             return 0;
         });

@@ -28,15 +28,15 @@ public final class Terminal {
      * {@code COLUMNS} and {@code LINES} override the size, as in other programs.
      */
     public static Optional<Size> size(Map<String, String> environment) {
-        // Standard output must remain the terminal, so the answer comes on standard error.
-        Optional<String> answer = answer(new ProcessBuilder("/bin/sh", "-c", "test -t 1 && { stty size <&1 >&2; :; }")
+        // Standard output must remain the terminal, so the result comes on standard error.
+        Optional<String> output = runForOutput(new ProcessBuilder("/bin/sh", "-c", "test -t 1 && { stty size <&1 >&2; :; }")
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT));
-        return answer.map(text -> {
-            Matcher told = SIZE.matcher(text.strip());
-            boolean known = told.matches();
+        return output.map(text -> {
+            Matcher matcher = SIZE.matcher(text.strip());
+            boolean known = matcher.matches();
             return new Size(
-                    number(environment.get("LINES"), known ? told.group(1) : "", DEFAULT_ROWS),
-                    number(environment.get("COLUMNS"), known ? told.group(2) : "", DEFAULT_COLUMNS));
+                    number(environment.get("LINES"), known ? matcher.group(1) : "", DEFAULT_ROWS),
+                    number(environment.get("COLUMNS"), known ? matcher.group(2) : "", DEFAULT_COLUMNS));
         });
     }
 
@@ -48,13 +48,13 @@ public final class Terminal {
         return environment.containsKey(CallerEnvironment.ORIGINAL_LOCALE_VARIABLE);
     }
 
-    /** Returns the number of columns of the terminal, or {@link Table#UNLIMITED} if there is no terminal. */
+    /** Returns the number of columns of the terminal, or {@link TablePrinter#UNLIMITED} if there is no terminal. */
     public static int columns(Map<String, String> environment) {
-        return size(environment).map(Size::columns).orElse(Table.UNLIMITED);
+        return size(environment).map(Size::columns).orElse(TablePrinter.UNLIMITED);
     }
 
     /** Returns whether standard output or standard error is a terminal, so that a person sees the command. */
-    public static boolean isWatched() {
+    public static boolean isInteractive() {
         try {
             return new ProcessBuilder("/bin/sh", "-c", "test -t 1 || test -t 2")
                             .inheritIO()
@@ -71,7 +71,7 @@ public final class Terminal {
 
     /** Returns whether standard input is a terminal, so that the user can be asked. */
     public static boolean isInput() {
-        return answer(new ProcessBuilder("/bin/sh", "-c", "test -t 0").redirectInput(ProcessBuilder.Redirect.INHERIT))
+        return runForOutput(new ProcessBuilder("/bin/sh", "-c", "test -t 0").redirectInput(ProcessBuilder.Redirect.INHERIT))
                 .isPresent();
     }
 
@@ -94,14 +94,14 @@ public final class Terminal {
     private static Optional<String> stty(String... arguments) {
         List<String> command = new java.util.ArrayList<>(List.of("stty"));
         command.addAll(List.of(arguments));
-        return answer(new ProcessBuilder(command).redirectInput(TTY).redirectErrorStream(true));
+        return runForOutput(new ProcessBuilder(command).redirectInput(TTY).redirectErrorStream(true));
     }
 
     /**
      * Runs a command and returns its output; empty if the command fails. Reads standard error, or both streams if they
      * are merged.
      */
-    private static Optional<String> answer(ProcessBuilder builder) {
+    private static Optional<String> runForOutput(ProcessBuilder builder) {
         try {
             Process process = builder.start();
             boolean merged = builder.redirectErrorStream();

@@ -47,12 +47,12 @@ public final class TerminalText {
 
     /** Escapes all characters that would control the terminal, or change the direction of the text around them. */
     public static String of(String text) {
-        if (isPlain(text) || text.codePoints().noneMatch(TerminalText::acts)) {
+        if (isPlain(text) || text.codePoints().noneMatch(TerminalText::controlsTerminal)) {
             return text;
         }
         StringBuilder line = new StringBuilder();
         text.codePoints().forEach(c -> {
-            if (acts(c)) {
+            if (controlsTerminal(c)) {
                 line.append(String.format(c < 0x100 ? "\\x%02x" : "\\u%04x", c));
             } else {
                 line.appendCodePoint(c);
@@ -150,7 +150,7 @@ public final class TerminalText {
         return line.toString();
     }
 
-    private static boolean acts(int c) {
+    private static boolean controlsTerminal(int c) {
         int type = Character.getType(c);
         boolean joinsPictures = c == 0x200D;
         return type == Character.CONTROL

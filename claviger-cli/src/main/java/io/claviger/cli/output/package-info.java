@@ -1,5 +1,5 @@
 /**
- * Prints text, tables and JSON to the terminal. Start with {@link io.claviger.cli.output.Table}.
+ * Prints text, tables and JSON to the terminal. Start with {@link io.claviger.cli.output.TablePrinter}.
  *
  * <p>Internal; may change in any release.
  */

@@ -12,7 +12,7 @@ import com.cronutils.model.field.value.FieldValue;
 import com.cronutils.model.field.value.IntegerFieldValue;
 import com.cronutils.model.field.value.SpecialChar;
 import com.cronutils.parser.FieldParser;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.once.Timetable;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -72,7 +72,7 @@ final class CronSchedule {
                 return values;
             } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
                 throw new IllegalArgumentException(
-                        "has " + LockWords.quoted(text) + " as its " + words + ". Expected *, a number from " + first
+                        "has " + LockFormatter.quoted(text) + " as its " + words + ". Expected *, a number from " + first
                                 + " to " + last
                                 + ", a rising range such as 1-5, a step such as */2, or a list of these",
                         wrong);
@@ -165,7 +165,7 @@ final class CronSchedule {
                         throw texts.size() == 1
                                 ? wrong
                                 : new IllegalArgumentException(
-                                        "contains " + LockWords.quoted(text) + ", which " + wrong.getMessage(), wrong);
+                                        "contains " + LockFormatter.quoted(text) + ", which " + wrong.getMessage(), wrong);
                     }
                 })
                 .toList();

@@ -208,7 +208,7 @@ final class Holder implements AutoCloseable {
         Optional<MultiLease> granted = ((HolderEvent.Answered) event).leases();
         if (granted.isEmpty()) {
             if (selection.skips()) {
-                if (Terminal.isWatched()) {
+                if (Terminal.isInteractive()) {
                     say.accept("skipped: " + NotGranted.line(selection, connection, context.clientFactory(), client()));
                 }
                 throw new EndedException(0);

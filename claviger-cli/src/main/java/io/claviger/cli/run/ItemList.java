@@ -3,7 +3,7 @@ package io.claviger.cli.run;
 import io.claviger.Pool;
 import io.claviger.cli.command.LiteralNameOption;
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -17,7 +17,7 @@ final class ItemList {
 
     /** Explains a missing name. The shell may have dropped an empty list. */
     static String missingName(String items) {
-        return "no lock: " + LockWords.quoted(items) + " is the list of --one-of. Is a variable empty?"
+        return "no lock: " + LockFormatter.quoted(items) + " is the list of --one-of. Is a variable empty?"
                 + " Write both: claviger run --one-of a,b NAME -- COMMAND";
     }
 
@@ -41,7 +41,7 @@ final class ItemList {
                     "needs exactly one name, but there are " + names.size()
                             + ". Write the items as one word: --one-of a,b,c NAME");
         }
-        String shown = LockWords.quoted(text);
+        String shown = LockFormatter.quoted(text);
         if (text.indexOf('\uFFFD') >= 0) {
             throw new BadOptionException("the locale cannot represent the items " + shown + ". Set LC_ALL=C.UTF-8");
         }

@@ -2,7 +2,7 @@ package io.claviger.cli.run;
 
 import io.claviger.LockClient;
 import io.claviger.cli.command.ConnectionSettings;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Report;
@@ -83,20 +83,20 @@ final class NotGranted {
         return holders.stream()
                 .findFirst()
                 .map(first -> first.kept()
-                        ? LockWords.kept(first, "it")
-                        : LockWords.process(first)
+                        ? LockFormatter.kept(first, "it")
+                        : LockFormatter.process(first)
                                 + (report.lock().unlistedPermits() > 0 ? " and many more" : more(holders.size() - 1))
-                                + ", for " + LockWords.age(first.age()));
+                                + ", for " + LockFormatter.age(first.age()));
     }
 
     private static Optional<String> words(List<io.claviger.Holder> holders) {
         return holders.stream()
                 .findFirst()
                 .filter(first -> !first.label().isEmpty())
-                .map(first -> LockWords.process(first.label()) + more(holders.size() - 1));
+                .map(first -> LockFormatter.process(first.label()) + more(holders.size() - 1));
     }
 
     private static String more(int others) {
-        return others == 0 ? "" : " and " + LockWords.number(others) + " more";
+        return others == 0 ? "" : " and " + LockFormatter.number(others) + " more";
     }
 }

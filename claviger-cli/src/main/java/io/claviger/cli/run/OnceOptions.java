@@ -7,7 +7,7 @@ import io.claviger.cli.options.OptionConverters;
 import io.claviger.cli.options.HelpHeading;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Once;
 import java.time.Duration;
@@ -59,9 +59,9 @@ final class OnceOptions {
 
     /** Explains a missing name if the shell may have dropped an empty value. Returns empty without these options. */
     Optional<String> missingName() {
-        return key.map(taken -> "no lock: " + LockWords.quoted(taken) + " is the key of --once. Is a variable empty?"
+        return key.map(taken -> "no lock: " + LockFormatter.quoted(taken) + " is the key of --once. Is a variable empty?"
                         + " Write both: claviger run --once KEY NAME -- COMMAND")
-                .or(() -> period.map(taken -> "no lock: " + LockWords.quoted(taken) + " is the period of --once-per."
+                .or(() -> period.map(taken -> "no lock: " + LockFormatter.quoted(taken) + " is the period of --once-per."
                         + " Write both: claviger run --once-per day NAME -- COMMAND"));
     }
 
@@ -98,7 +98,7 @@ final class OnceOptions {
         }
         key.ifPresent(text -> checkKey(text, locking.literal));
         key.filter(text -> text.matches("([-\\d*,/]+ +){3}\\S+ +\\S+|@[a-z]+ly") && text.matches(".*[*@].*"))
-                .ifPresent(text -> say.accept("WARNING: with the key " + LockWords.quoted(text)
+                .ifPresent(text -> say.accept("WARNING: with the key " + LockFormatter.quoted(text)
                         + ", the job runs once, and never again. For a schedule, write --once-per"));
         Optional<OncePlan.Period> current = period.map(word -> PeriodOption.current(word, tolerance, environment, say));
         OncePlan plan = new OncePlan(
@@ -148,7 +148,7 @@ final class OnceOptions {
         if (text.isBlank()) {
             return;
         }
-        String shown = LockWords.quoted(text);
+        String shown = LockFormatter.quoted(text);
         if (text.indexOf('\uFFFD') >= 0) {
             throw new BadOptionException("the locale cannot represent the key " + shown + ". Set LC_ALL=C.UTF-8");
         }

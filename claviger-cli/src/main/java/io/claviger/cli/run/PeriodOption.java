@@ -1,7 +1,7 @@
 package io.claviger.cli.run;
 
 import io.claviger.cli.options.BadOptionException;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.process.HostCalendar;
 import io.claviger.cli.process.HostZone;
 import io.claviger.internal.StrayCharacters;
@@ -104,7 +104,7 @@ final class PeriodOption {
         Map<String, String> ofCron = new HashMap<>(environment);
         ofCron.put("TZ", zone);
         if (!zone.isEmpty() && !now(ofCron).getOffset().equals(now.getOffset())) {
-            say.accept("WARNING: --once-per does not use CRON_TZ, which is " + LockWords.quoted(zone)
+            say.accept("WARNING: --once-per does not use CRON_TZ, which is " + LockFormatter.quoted(zone)
                     + ", so runs may be skipped. Set TZ to the same zone, or remove CRON_TZ if your cron ignores it");
         }
     }
@@ -176,6 +176,6 @@ final class PeriodOption {
     private static Optional<String> missingZone(ZonedDateTime now, Map<String, String> environment) {
         return HostCalendar.missingZone(environment)
                 .filter(zone -> now.getOffset().equals(ZoneOffset.UTC) && !zone.equals("Etc/UTC"))
-                .map(LockWords::quoted);
+                .map(LockFormatter::quoted);
     }
 }

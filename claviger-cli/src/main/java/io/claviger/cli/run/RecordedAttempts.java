@@ -9,7 +9,7 @@ import io.claviger.NotHoldingException;
 import io.claviger.RejectedException;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.ConnectionUrls;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.internal.Durations;
@@ -199,7 +199,7 @@ final class RecordedAttempts implements Attempts {
     }
 
     private String job() {
-        return LockWords.quoted(plan.name()) + " with the key " + LockWords.quoted(plan.key());
+        return LockFormatter.quoted(plan.name()) + " with the key " + LockFormatter.quoted(plan.key());
     }
 
     private Attempt attempt() {

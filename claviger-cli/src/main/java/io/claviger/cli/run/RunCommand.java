@@ -97,7 +97,7 @@ public final class RunCommand extends CliCommand {
             return run(command, names, job);
         } catch (BadOptionException wrong) {
             // A person at a terminal corrects the line, and must not have made the job fail.
-            job.filter(started -> started.plan().period().isPresent() && !Terminal.isWatched())
+            job.filter(started -> started.plan().period().isPresent() && !Terminal.isInteractive())
                     .ifPresent(started -> recordFailure(
                             started,
                             ConnectionUrls.maskedIn((wrong.option() + " " + wrong.getMessage()).strip()),

@@ -73,7 +73,7 @@ final class StartedJob {
 
     /** Returns whether this start keeps trying in an outage: it is periodic, and has neither a limit nor a terminal. */
     boolean outlastsOutages() {
-        return outage.isPresent() && !Terminal.isWatched();
+        return outage.isPresent() && !Terminal.isInteractive();
     }
 
     /** Returns the pause before the next try in an outage; empty if it has lasted too long. */
@@ -102,7 +102,7 @@ final class StartedJob {
 
     /** Says why the command does not run: at a terminal, or far from the schedule. Only the latter is counted. */
     void foundSuccess(JobRun success, Optional<Lease> lease) {
-        boolean byHand = Terminal.isWatched();
+        boolean byHand = Terminal.isInteractive();
         boolean offSchedule = start().isOffSchedule(success);
         if (byHand || offSchedule) {
             say.accept("not started: " + TerminalText.of(start().whyIdle(success))

@@ -2,7 +2,7 @@ package io.claviger.cli.serve;
 
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.CommandDefinition;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.server.cluster.raft.NodeBackup;
 import io.claviger.server.durable.Backup;
@@ -35,7 +35,7 @@ public final class BackupCommand extends DataCommand {
         Optional<NodeBackup> ofNode = NodeBackup.of(directory);
         Backup backup = ofNode.isPresent() ? ofNode.get().backup() : Backup.of(directory);
         backup.write(file);
-        out().println("wrote " + LockWords.counted(backup.records(), "record") + " and the counters of "
+        out().println("wrote " + LockFormatter.counted(backup.records(), "record") + " and the counters of "
                 + TerminalText.of(directory.toString()) + " to " + TerminalText.of(file.toString()));
         ofNode.ifPresent(copy -> out().println("node " + TerminalText.of(copy.node()) + " has the log up to term "
                 + copy.term() + ", entry " + copy.entry() + ". Other nodes may have newer entries"));

@@ -3,7 +3,7 @@ package io.claviger.cli.serve;
 import io.claviger.cli.command.CliContext;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.ShellWords;
 import io.claviger.server.durable.Backup;
@@ -44,13 +44,13 @@ public final class RestoreCommand extends DataCommand {
         FileLog.requireUnused(directory);
         Duration wait = now ? Duration.ZERO : longest(NEWER_SESSIONS, backup.longestLease());
         if (!wait.isZero()) {
-            printError("waiting " + LockWords.age(wait)
+            printError("waiting " + LockFormatter.age(wait)
                     + ", because a client of the old server may still hold a lock. --now skips this");
             Thread.sleep(wait.toMillis());
         }
         backup.restore(directory);
         String option = dataDir.isPresent() ? " --data-dir " + ShellWords.word(directory.toString()) : "";
-        out().println("restored " + LockWords.counted(backup.records(), "record") + " of " + backup.made() + " to "
+        out().println("restored " + LockFormatter.counted(backup.records(), "record") + " of " + backup.made() + " to "
                 + TerminalText.of(directory.toString()) + ". Start the server with: claviger serve" + option);
         out().println("For a cluster, add --node and --cluster, and start the other nodes with empty data directories");
         return 0;

@@ -16,7 +16,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
-import io.claviger.cli.output.Json;
+import io.claviger.cli.output.JsonPrinter;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -140,7 +140,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
             if (event.getThrowableProxy() != null) {
                 json.addProperty("error", ThrowableProxyUtil.asString(event.getThrowableProxy()));
             }
-            return Json.text(json) + "\n";
+            return JsonPrinter.text(json) + "\n";
         }
 
         private static JsonElement value(@Nullable Object value) {

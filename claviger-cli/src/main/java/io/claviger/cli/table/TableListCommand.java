@@ -6,11 +6,11 @@ import io.claviger.cli.command.JsonOption;
 import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableEntry;
 import java.util.List;
@@ -61,9 +61,9 @@ final class TableListCommand extends TableAction {
         LeftOut leftOut = new LeftOut();
         try (DynamoTables tables = tables()) {
             if (format.json) {
-                Json.printList(out(), "tables", list -> list(tables, entry -> list.accept(json(entry)), leftOut));
+                JsonPrinter.printList(out(), "tables", list -> list(tables, entry -> list.accept(json(entry)), leftOut));
             } else {
-                Table table = new Table(COLUMNS, columns());
+                TablePrinter table = new TablePrinter(COLUMNS, columns());
                 list(tables, entry -> table.add(out(), row(entry)), leftOut);
                 if (!table.finish(out())) {
                     printError("there is no table" + (all ? "" : " with a tag of Claviger or lynk"));
@@ -87,10 +87,10 @@ final class TableListCommand extends TableAction {
     private void tell(LeftOut leftOut) {
         out().flush();
         if (leftOut.unread > 0) {
-            printError(LockWords.counted(leftOut.unread, "table")
+            printError(LockFormatter.counted(leftOut.unread, "table")
                     + " not shown, because the tags cannot be read. --all lists all tables");
         } else if (leftOut.untagged > 0) {
-            printError(LockWords.counted(leftOut.untagged, "table") + " without a tag not shown. --all lists all tables");
+            printError(LockFormatter.counted(leftOut.untagged, "table") + " without a tag not shown. --all lists all tables");
         }
     }
 

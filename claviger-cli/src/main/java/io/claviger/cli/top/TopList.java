@@ -1,6 +1,6 @@
 package io.claviger.cli.top;
 
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
 import java.time.Duration;
@@ -97,7 +97,7 @@ final class TopList {
         String name = selectedLock().map(Lock::name).orElse("");
         shown = all.stream()
                 .filter(lock ->
-                        lock.name().contains(filter) || LockWords.holders(lock).contains(filter))
+                        lock.name().contains(filter) || LockFormatter.holders(lock).contains(filter))
                 .sorted(ORDERS.get(order).comparator())
                 .toList();
         int same = shown.stream().map(Lock::name).toList().indexOf(name);

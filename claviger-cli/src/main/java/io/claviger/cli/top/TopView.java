@@ -2,8 +2,8 @@ package io.claviger.cli.top;
 
 import io.claviger.cli.admin.ListLocksCommand;
 import io.claviger.cli.admin.WhyLockedCommand;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
 import io.claviger.cli.output.Terminal.Size;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin;
@@ -161,7 +161,7 @@ final class TopView {
     private void addTable(List<Line> lines, int columns, int rows, boolean keys) {
         int first = Math.max(0, list.selected() - rows + 1);
         List<Lock> visible = list.shown().stream().skip(first).limit(rows).toList();
-        Table table = ListLocksCommand.table(columns);
+        TablePrinter table = ListLocksCommand.table(columns);
         visible.forEach(lock -> table.add(ListLocksCommand.row(lock)));
         List<String> texts = table.lines();
         lines.add(new Line(Part.HEADER, texts.get(0)));
@@ -193,9 +193,9 @@ final class TopView {
                 .truncatedTo(ChronoUnit.SECONDS)
                 .format(DateTimeFormatter.ISO_LOCAL_TIME);
         String title = "claviger " + TerminalText.of(now.version()) + "  " + admin.server() + "  "
-                + TerminalText.of(now.durability()) + "  up " + LockWords.age(now.uptime());
+                + TerminalText.of(now.durability()) + "  up " + LockFormatter.age(now.uptime());
         String connections = now.fronts().stream()
-                .map(front -> TerminalText.of(front.name()) + " " + LockWords.number(front.connections()))
+                .map(front -> TerminalText.of(front.name()) + " " + LockFormatter.number(front.connections()))
                 .collect(Collectors.joining("  "));
         return List.of(
                 TerminalText.padRight(title, columns - clock.length()) + clock,
@@ -213,19 +213,19 @@ final class TopView {
             return "filter: " + TerminalText.of(list.filter()) + "_   Enter: done   Esc: all locks";
         }
         int all = list.shown().size();
-        String names = partial ? "the first " + LockWords.number(MAX_NAMES) + " names" : LockWords.counted(all, "name");
+        String names = partial ? "the first " + LockFormatter.number(MAX_NAMES) + " names" : LockFormatter.counted(all, "name");
         String shown = (all == 0 ? "no lock" : (rows < all ? rows + " of " + names : names) + " by " + list.order())
                 + (list.filter().isEmpty() ? "" : " with '" + TerminalText.of(list.filter()) + "'");
         return keys ? "↑↓ Enter: why   s: sort   /: filter   q: quit   " + shown : shown;
     }
 
     private static String rate(String title, Deque<Double> rates) {
-        String now = rates.isEmpty() ? "-" : LockWords.number(Math.round(rates.getLast()));
+        String now = rates.isEmpty() ? "-" : LockFormatter.number(Math.round(rates.getLast()));
         return TerminalText.padRight(title, 11) + TerminalText.padLeft(now, 10) + "  " + sparkline(rates) + "   ";
     }
 
     private static String count(String title, long number) {
-        return TerminalText.padRight(title, 9) + TerminalText.padLeft(LockWords.number(number), 9) + "  ";
+        return TerminalText.padRight(title, 9) + TerminalText.padLeft(LockFormatter.number(number), 9) + "  ";
     }
 
     /**
@@ -245,7 +245,7 @@ final class TopView {
     private static String gauge(ServerStatus now) {
         double share = now.heapMax() <= 0 ? 0 : Math.min(1, (double) now.heapUsed() / now.heapMax());
         int full = (int) Math.round(share * GAUGE);
-        String text = LockWords.mebibytes(now.heapUsed());
+        String text = LockFormatter.mebibytes(now.heapUsed());
         return TerminalText.padLeft(text, 10) + "  " + "█".repeat(full) + "░".repeat(GAUGE - full)
                 + String.format(Locale.ROOT, " %3d%%", Math.round(share * 100));
     }

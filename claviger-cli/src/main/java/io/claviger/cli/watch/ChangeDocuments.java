@@ -5,7 +5,7 @@ import com.google.gson.JsonObject;
 import io.claviger.Holder;
 import io.claviger.LockChange;
 import io.claviger.cli.kv.KvRecordJson;
-import io.claviger.cli.output.Json;
+import io.claviger.cli.output.JsonPrinter;
 import io.claviger.kv.RecordChange;
 import java.time.Instant;
 import java.util.Locale;
@@ -21,7 +21,7 @@ final class ChangeDocuments {
         if (change instanceof LockChange.Ended end) {
             JsonObject json = addHolder(event("ended"), end.name(), end.holder());
             json.addProperty("cause", end.cause().name().toLowerCase(Locale.ROOT));
-            json.addProperty("held_seconds", Json.seconds(end.held()));
+            json.addProperty("held_seconds", JsonPrinter.seconds(end.held()));
             json.addProperty("free", end.free());
             return json;
         }

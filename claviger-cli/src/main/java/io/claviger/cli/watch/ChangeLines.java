@@ -3,7 +3,7 @@ package io.claviger.cli.watch;
 import io.claviger.Holder;
 import io.claviger.LockChange;
 import io.claviger.cli.kv.KvRecordJson;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.kv.Entry;
 import io.claviger.kv.RecordChange;
@@ -33,12 +33,12 @@ record ChangeLines(String subject) {
         }
         if (change instanceof LockChange.Ended end) {
             return List.of(
-                    line(word(end.cause()), end.name(), who(end.holder()), "after " + LockWords.age(end.held())));
+                    line(word(end.cause()), end.name(), who(end.holder()), "after " + LockFormatter.age(end.held())));
         }
         Map<String, List<Holder>> locks = ((LockChange.Snapshot) change).holders();
         int count = locks.values().stream().mapToInt(List::size).sum();
         List<String> lines = new ArrayList<>();
-        lines.add(line("snapshot", subject, count == 0 ? "free" : LockWords.counted(count, "holder")));
+        lines.add(line("snapshot", subject, count == 0 ? "free" : LockFormatter.counted(count, "holder")));
         locks.forEach((name, holders) -> holders.forEach(holder -> lines.add(holder("held", name, holder))));
         return lines;
     }
@@ -52,7 +52,7 @@ record ChangeLines(String subject) {
         }
         List<Entry> entries = ((RecordChange.Snapshot) change).entries();
         return Stream.concat(
-                        Stream.of(line("snapshot", subject, LockWords.counted(entries.size(), "record"))),
+                        Stream.of(line("snapshot", subject, LockFormatter.counted(entries.size(), "record"))),
                         entries.stream().map(entry -> entry("record", entry)))
                 .toList();
     }
@@ -72,7 +72,7 @@ record ChangeLines(String subject) {
     }
 
     private static String who(Holder holder) {
-        return holder.label().isEmpty() ? "-" : LockWords.process(holder.label());
+        return holder.label().isEmpty() ? "-" : LockFormatter.process(holder.label());
     }
 
     private static String entry(String event, Entry entry) {

@@ -5,7 +5,7 @@ import io.claviger.LockClient;
 import io.claviger.RejectedException;
 import io.claviger.Watch;
 import io.claviger.backend.EngineErrorTranslator;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.engine.Limits;
 import io.claviger.internal.Denial;
 import io.claviger.internal.Reasons;
@@ -72,7 +72,7 @@ final class UntilFree {
     }
 
     private RejectedException hidden() {
-        String pattern = LockWords.quoted(prefix.orElse("") + "*");
+        String pattern = LockFormatter.quoted(prefix.orElse("") + "*");
         return EngineErrorTranslator.notAllowed("this identity may not see all locks of " + pattern
                 + ", so it cannot tell whether they are free. Add the role lock or read for " + pattern
                 + " to the access file, or use a longer prefix");

@@ -21,8 +21,8 @@ import io.claviger.cli.options.CommandDefinition;
 import io.claviger.cli.options.CommandLineOnly;
 import io.claviger.cli.options.Option;
 import io.claviger.cli.options.OptionGroup;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.internal.Durations;
 import io.claviger.kv.RecordChange;
@@ -157,7 +157,7 @@ public final class WatchCommand extends CliCommand {
         }
         if (asked.until != null && !asked.until.equalsIgnoreCase(FREE)) {
             throw new BadOptionException(
-                    "--until", LockWords.quoted(asked.until) + " is unknown. Use --until free, and --wait for a time");
+                    "--until", LockFormatter.quoted(asked.until) + " is unknown. Use --until free, and --wait for a time");
         }
         if (asked.until != null && asked.records) {
             throw new BadOptionException("--until free is for locks. Remove it or --records");
@@ -179,7 +179,7 @@ public final class WatchCommand extends CliCommand {
                     change instanceof LockChange.Snapshot all && all.holders().isEmpty());
             // A refusal must come before the line that says "free".
             until.ifPresent(free -> free.checkRoles(change, started.join()));
-            print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
+            print(json ? List.of(JsonPrinter.text(ChangeDocuments.of(change))) : lines.of(change));
             if (until.isPresent() && until.get().isReachedBy(change, started.join())) {
                 status.complete(0);
             }
@@ -196,7 +196,7 @@ public final class WatchCommand extends CliCommand {
             checkFirst(
                     subject,
                     change instanceof RecordChange.Snapshot all && all.entries().isEmpty());
-            print(json ? List.of(Json.text(ChangeDocuments.of(change))) : lines.of(change));
+            print(json ? List.of(JsonPrinter.text(ChangeDocuments.of(change))) : lines.of(change));
         };
         return asked.prefix == null
                 ? client.keyValues().watch(subject, listener)
@@ -216,7 +216,7 @@ public final class WatchCommand extends CliCommand {
             literal.refuse(
                     "--prefix",
                     "selects several names, and * is no wildcard. Use --prefix "
-                            + LockWords.quoted(subject.substring(0, subject.length() - 1)));
+                            + LockFormatter.quoted(subject.substring(0, subject.length() - 1)));
         }
         literal.check(subject);
     }

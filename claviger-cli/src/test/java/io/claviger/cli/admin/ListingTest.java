@@ -3,11 +3,11 @@ package io.claviger.cli.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import io.claviger.cli.output.Json;
-import io.claviger.cli.output.LockWords;
-import io.claviger.cli.output.Table;
-import io.claviger.cli.output.Table.Align;
-import io.claviger.cli.output.Table.Column;
+import io.claviger.cli.output.JsonPrinter;
+import io.claviger.cli.output.LockFormatter;
+import io.claviger.cli.output.TablePrinter;
+import io.claviger.cli.output.TablePrinter.Align;
+import io.claviger.cli.output.TablePrinter.Column;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.client.RemoteAdmin.Claim;
 import io.claviger.client.RemoteAdmin.Lock;
@@ -28,7 +28,7 @@ class ListingTest {
     private static List<String> table(int width, List<List<String>> rows) {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
-        Table table = new Table(COLUMNS, width);
+        TablePrinter table = new TablePrinter(COLUMNS, width);
         rows.forEach(row -> table.add(out, row));
         assertThat(table.finish(out)).isEqualTo(!rows.isEmpty());
         return text.toString().lines().toList();
@@ -61,7 +61,7 @@ class ListingTest {
     void tableIsAligned_andCutOnATerminalOnly() {
         List<List<String>> rows =
                 List.of(List.of("a", "lock", "1"), List.of("a-rather-long-name", "semaphore", "12,000"));
-        assertThat(table(Table.UNLIMITED, rows))
+        assertThat(table(TablePrinter.UNLIMITED, rows))
                 .containsExactly(
                         "NAME                KIND        COUNT",
                         "a                   lock            1",
@@ -71,7 +71,7 @@ class ListingTest {
                         "NAME         KIND        COUNT",
                         "a            lock            1",
                         "a-rather-l…  semaphore  12,000");
-        assertThat(table(Table.UNLIMITED, List.of())).isEmpty();
+        assertThat(table(TablePrinter.UNLIMITED, List.of())).isEmpty();
     }
 
     @Test
@@ -79,12 +79,12 @@ class ListingTest {
         JsonObject json = new JsonObject();
         json.addProperty("text", "\"\\\n\u001b\u007f\u009b🔑\ud800<");
         json.addProperty("none", (String) null);
-        json.addProperty("rate", Json.decimal(1234.5678));
-        json.addProperty("ten", Json.decimal(10));
-        json.addProperty("infinite", Json.decimal(Double.POSITIVE_INFINITY));
-        json.addProperty("time", Json.seconds(Duration.ofMillis(1_500)));
-        json.addProperty("zero", Json.seconds(Duration.ZERO));
-        assertThat(Json.text(json))
+        json.addProperty("rate", JsonPrinter.decimal(1234.5678));
+        json.addProperty("ten", JsonPrinter.decimal(10));
+        json.addProperty("infinite", JsonPrinter.decimal(Double.POSITIVE_INFINITY));
+        json.addProperty("time", JsonPrinter.seconds(Duration.ofMillis(1_500)));
+        json.addProperty("zero", JsonPrinter.seconds(Duration.ZERO));
+        assertThat(JsonPrinter.text(json))
                 .isEqualTo("{\"text\":\"\\\"\\\\\\n\\u001b\\u007f\\u009b🔑\\ud800<\",\"none\":null,\"rate\":1234.568,"
                         + "\"ten\":10,\"infinite\":null,\"time\":1.5,\"zero\":0}");
     }
@@ -92,7 +92,7 @@ class ListingTest {
     @Test
     void agesHaveTheirTwoLargestUnits() {
         assertThat(List.of(0L, 59L, 192L, 7_500L, 273_600L).stream()
-                        .map(seconds -> LockWords.age(Duration.ofSeconds(seconds))))
+                        .map(seconds -> LockFormatter.age(Duration.ofSeconds(seconds))))
                 .containsExactly("0s", "59s", "3m 12s", "2h 05m", "3d 04h");
     }
 
@@ -120,13 +120,13 @@ class ListingTest {
         assertThat(WhyLockedCommand.sentences(new Report(cut, List.of()), ""))
                 .contains("More than 2 clients hold n:", sentence);
         assertThat(AdminJson.lock(cut).get("unlisted_permits").getAsInt()).isEqualTo(4_998);
-        assertThat(LockWords.unlisted(lock(5, 3, 0, reader, reader))).isEmpty();
+        assertThat(LockFormatter.unlisted(lock(5, 3, 0, reader, reader))).isEmpty();
     }
 
     @Test
     void namesAndHoldersFitInto80Columns() {
         Claim run = claim("batch-1 pid 77 claviger run export.py", false, false);
-        Table table = ListLocksCommand.table(80);
+        TablePrinter table = ListLocksCommand.table(80);
         table.add(ListLocksCommand.row(lock(1, 0, 7, run)));
         assertThat(table.lines())
                 .containsExactly(
@@ -137,7 +137,7 @@ class ListingTest {
     @Test
     void namesOf40CharactersAndHostsStayWhole() {
         String name = "reports/2026/europe/monthly-export-full1";
-        Table table = ListLocksCommand.table(80);
+        TablePrinter table = ListLocksCommand.table(80);
         table.add(List.of(name, "monthly-export.py on batch-1", "12m 16s", "1,234"));
         assertThat(table.lines())
                 .containsExactly(

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
  * Prints rows under aligned columns. It prints page by page, so that a long listing needs little memory. The first page
  * sets the widths of the columns. Not thread-safe.
  */
-public final class Table {
+public final class TablePrinter {
     /** The width for output that is not a terminal. No column is cut. */
     public static final int UNLIMITED = Integer.MAX_VALUE;
 
@@ -50,7 +50,7 @@ public final class Table {
     private final StringBuilder text = new StringBuilder();
     private int[] widths = {};
 
-    public Table(List<Column> columns, int terminalWidth) {
+    public TablePrinter(List<Column> columns, int terminalWidth) {
         this.columns = List.copyOf(columns);
         this.terminalWidth = terminalWidth;
     }

@@ -6,7 +6,7 @@ import java.util.logging.LogManager;
  * Disables the logs of libraries, so that the terminal shows only the messages of the command. Errors in libraries
  * still arrive as exceptions.
  */
-public final class QuietLogs {
+public final class LibraryLogSilencer {
     /**
      * The system property with which slf4j selects its provider at the first logger. Without it, slf4j would load the
      * server's logging, which takes time.
@@ -18,7 +18,7 @@ public final class QuietLogs {
     /** The system property that keeps slf4j from printing which provider it loads. */
     private static final String VERBOSITY = "slf4j.internal.verbosity";
 
-    private QuietLogs() {}
+    private LibraryLogSilencer() {}
 
     /** Disables logs. Call this method before a library creates its first logger; later it has less effect. */
     public static void install() {

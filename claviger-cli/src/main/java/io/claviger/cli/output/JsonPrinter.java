@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Prints JSON documents in one line. Escapes all characters that would control a terminal. */
-public final class Json {
+public final class JsonPrinter {
     private static final Gson GSON =
             new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
     private static final int DECIMALS = 3;
 
-    private Json() {}
+    private JsonPrinter() {}
 
     public static void print(PrintWriter out, JsonElement document) {
         out.println(text(document));

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * Describes locks, holders and times in the words of the command line. Names and labels come from clients, so each text
  * that contains one is made printable here.
  */
-public final class LockWords {
+public final class LockFormatter {
     private static final long KIB = 1_024;
 
     private static final String REVOKED = " (revoked)";
@@ -27,7 +27,7 @@ public final class LockWords {
 
     private static final int MAX_SHORT_FORMS = 10_000;
 
-    private LockWords() {}
+    private LockFormatter() {}
 
     public static boolean isReaderWriter(Lock lock) {
         return lock.capacity() == Lock.READER_WRITER_CAPACITY;
@@ -44,7 +44,7 @@ public final class LockWords {
     }
 
     /**
-     * Says how many items of a pool are taken.
+     * Describes how many items of a pool are taken.
      *
      * @param queue the semaphore of the pool, if it is in use
      */
@@ -145,7 +145,7 @@ public final class LockWords {
     /** Describes a holder that has ended before its minimum time. */
     public static String kept(Claim claim, String lock) {
         return process(claim.label()) + " has ended, but keeps " + TerminalText.of(lock) + " for another "
-                + claim.leaseLeft().map(LockWords::age).orElse("moment") + " (--at-least)";
+                + claim.leaseLeft().map(LockFormatter::age).orElse("moment") + " (--at-least)";
     }
 
     /** Returns a sentence about a suspected deadlock: a cycle of waiters that wait for each other. */
