@@ -5,9 +5,9 @@ import io.claviger.cli.ldlm.LdlmLockCli;
 import io.claviger.cli.ldlm.LdlmServer;
 import io.claviger.cli.lynk.LynkCli;
 import io.claviger.cli.output.ProgramName;
-import io.claviger.cli.process.Exit;
-import io.claviger.cli.process.NetworkSettings;
-import io.claviger.cli.process.Supervisor;
+import io.claviger.cli.process.JvmExit;
+import io.claviger.cli.process.JvmNetworkProperties;
+import io.claviger.cli.process.SupervisorConnection;
 import io.claviger.cli.tcpnetlock.TcpnetlockServer;
 import io.claviger.cli.tcpnetlock.TnlClient;
 import io.claviger.cli.tcpnetlock.TnlDo;
@@ -24,8 +24,8 @@ public final class Main {
 
     /** Runs the selected program and ends the JVM with its exit status. */
     public static void main(String[] args) {
-        Supervisor.connect(args);
-        NetworkSettings.apply();
+        SupervisorConnection.connect(args);
+        JvmNetworkProperties.apply();
         if (System.getProperty(PostgresClassPreloader.PROPERTY) != null) {
             PostgresClassPreloader.run();
         }
@@ -43,9 +43,9 @@ public final class Main {
             case "tcpnetlock_server" -> System.exit(TcpnetlockServer.run(args, System.getenv()));
             case "lynk" -> {
                 DynamoLibrary.disableLogs();
-                Exit.with(LynkCli.run(args));
+                JvmExit.with(LynkCli.run(args));
             }
-            default -> Exit.with(ClavigerCommand.run(args));
+            default -> JvmExit.with(ClavigerCommand.run(args));
         }
     }
 

@@ -7,7 +7,7 @@ import io.claviger.LockClient;
 import io.claviger.UnavailableException;
 import io.claviger.cli.command.BackendClientFactory;
 import io.claviger.cli.command.ConnectionSettings;
-import io.claviger.cli.process.ShellCommand;
+import io.claviger.cli.process.ShellCommandRunner;
 import io.claviger.kv.Value;
 import io.claviger.once.Attempt;
 import io.claviger.once.CalendarPeriod;
@@ -144,7 +144,7 @@ class JobNotificationsTest {
 
     @Test
     void O25_aCommandThatHangsIsKilled_evenIfItReadsNothing() throws Exception {
-        assertThat(ShellCommand.run("sleep 600; :", "x".repeat(1 << 20), Duration.ofMillis(50)))
+        assertThat(ShellCommandRunner.run("sleep 600; :", "x".repeat(1 << 20), Duration.ofMillis(50)))
                 .contains("was killed after 50ms");
     }
 

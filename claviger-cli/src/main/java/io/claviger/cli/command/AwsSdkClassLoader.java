@@ -1,6 +1,6 @@
 package io.claviger.cli.command;
 
-import io.claviger.cli.process.Distribution;
+import io.claviger.cli.process.InstallLocation;
 import io.claviger.wire.Version;
 import java.io.File;
 import java.net.MalformedURLException;
@@ -31,7 +31,7 @@ final class AwsSdkClassLoader extends URLClassLoader {
             if (!hasSdk(loader)) {
                 // The manifest of this jar names all others.
                 loader = new AwsSdkClassLoader(
-                        new File(Distribution.lib(), "claviger-cli-" + Version.number() + ".jar"));
+                        new File(InstallLocation.lib(), "claviger-cli-" + Version.number() + ".jar"));
                 Thread.currentThread().setContextClassLoader(loader);
             }
             return loader.loadClass(IMPLEMENTATION)
@@ -40,7 +40,7 @@ final class AwsSdkClassLoader extends URLClassLoader {
                     .newInstance();
         } catch (ReflectiveOperationException | MalformedURLException e) {
             throw new IllegalStateException(
-                    "cannot load the AWS SDK from " + Distribution.lib() + ". Install Claviger again", e);
+                    "cannot load the AWS SDK from " + InstallLocation.lib() + ". Install Claviger again", e);
         }
     }
 

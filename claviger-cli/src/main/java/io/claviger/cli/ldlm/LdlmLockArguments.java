@@ -1,6 +1,6 @@
 package io.claviger.cli.ldlm;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -78,7 +78,7 @@ record LdlmLockArguments(Optional<String> socket, boolean help, Optional<String>
             } else if (arg.equals(ALL) && UNLOCK.equals(command)) {
                 all = true;
             } else {
-                throw new LdlmLockUsageException("unknown flag " + OneLine.of(arg));
+                throw new LdlmLockUsageException("unknown flag " + OneLineEscaper.of(arg));
             }
         }
 
@@ -110,7 +110,7 @@ record LdlmLockArguments(Optional<String> socket, boolean help, Optional<String>
         }
 
         private static LdlmLockUsageException unexpected(String arg) {
-            return new LdlmLockUsageException("unexpected argument " + OneLine.of(arg));
+            return new LdlmLockUsageException("unexpected argument " + OneLineEscaper.of(arg));
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.claviger.cli.lynk;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +72,7 @@ final class LynkArgumentParser {
             return usageError(
                     USAGE,
                     "lynk",
-                    "argument " + CHOICES + ": invalid choice: '" + OneLine.of(args[i])
+                    "argument " + CHOICES + ": invalid choice: '" + OneLineEscaper.of(args[i])
                             + "' (choose from 'create-table', 'delete-table', 'list-tables')");
         }
         // Without a sub-command, the original fails with a stack trace.
@@ -109,7 +109,7 @@ final class LynkArgumentParser {
     }
 
     private static ParsedCommandLine unrecognized(List<String> unknown) {
-        return usageError(USAGE, "lynk", "unrecognized arguments: " + OneLine.of(String.join(" ", unknown)));
+        return usageError(USAGE, "lynk", "unrecognized arguments: " + OneLineEscaper.of(String.join(" ", unknown)));
     }
 
     private static Optional<ParsedCommandLine> help(String arg, String text, String usage, String program) {
@@ -125,7 +125,7 @@ final class LynkArgumentParser {
         }
         String shown = !isLong && attached.startsWith("=") ? attached.substring(1) : attached;
         return Optional.of(
-                usageError(usage, program, "argument -h/--help: ignored explicit argument '" + OneLine.of(shown) + "'"));
+                usageError(usage, program, "argument -h/--help: ignored explicit argument '" + OneLineEscaper.of(shown) + "'"));
     }
 
     private static boolean isOption(String arg) {

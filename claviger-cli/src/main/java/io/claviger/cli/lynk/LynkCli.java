@@ -4,7 +4,7 @@ import io.claviger.ClavigerException;
 import io.claviger.cli.lynk.LynkArgumentParser.HelpText;
 import io.claviger.cli.lynk.LynkArgumentParser.Invocation;
 import io.claviger.cli.lynk.LynkArgumentParser.UsageError;
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.dynamodb.DynamoLayout;
 import io.claviger.dynamodb.DynamoTables;
 import io.claviger.dynamodb.TableCreation;
@@ -60,7 +60,7 @@ public final class LynkCli {
     /** Runs the command and returns the exit status. <b>Blocks</b> until the command is done. */
     public static int run(String... args) {
         DynamoConnector connector = () -> DynamoTables.builder()
-                .warnings(line -> System.err.println("lynk: WARNING: " + OneLine.of(line)))
+                .warnings(line -> System.err.println("lynk: WARNING: " + OneLineEscaper.of(line)))
                 .open();
         return new LynkCli(connector, System.out, System.err).execute(args);
     }
@@ -87,7 +87,7 @@ public final class LynkCli {
     }
 
     private void printError(String line) {
-        err.println("lynk: " + OneLine.of(line));
+        err.println("lynk: " + OneLineEscaper.of(line));
     }
 
     private void perform(Invocation invocation, DynamoTables tables) {

@@ -9,7 +9,7 @@ import io.claviger.cli.command.ConnectionSettings;
 import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.TerminalText;
-import io.claviger.cli.process.ShellCommand;
+import io.claviger.cli.process.ShellCommandRunner;
 import io.claviger.internal.ClientLabel;
 import io.claviger.internal.Durations;
 import io.claviger.once.JobRuns;
@@ -178,7 +178,7 @@ final class JobAlertNotifier {
     private boolean send(List<JobCheckResult> changes) throws InterruptedException {
         StringWriter text = new StringWriter();
         JobCheckResult.print(new PrintWriter(text), changes, subscription.asJson());
-        Optional<String> failure = ShellCommand.run(subscription.command(), text.toString(), COMMAND_LIMIT);
+        Optional<String> failure = ShellCommandRunner.run(subscription.command(), text.toString(), COMMAND_LIMIT);
         failure.ifPresent(why -> reporter.accept(
                 "the command of --on-change " + TerminalText.of(why) + ". The next check repeats the message"));
         return failure.isEmpty();

@@ -1,6 +1,6 @@
 package io.claviger.cli.options;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.internal.TextFiles;
 import io.claviger.internal.YamlBlanks;
@@ -109,7 +109,7 @@ final class FlatYamlParser {
                     0,
                     "no such file"
                             + YamlFileLocator.withOtherExtension(Path.of(file))
-                                    .map(alternative -> ". Did you mean " + OneLine.of(alternative.toString()) + "?")
+                                    .map(alternative -> ". Did you mean " + OneLineEscaper.of(alternative.toString()) + "?")
                                     .orElse(""));
         } catch (AccessDeniedException e) {
             throw bad(0, "permission denied. Let this user read it");
@@ -144,7 +144,7 @@ final class FlatYamlParser {
             int line = line(tuple.getKeyNode());
             String key = StrayCharacters.trim(scalar(tuple.getKeyNode()).getValue());
             if (!seen.add(key)) {
-                throw bad(line, "key '" + OneLine.of(key) + "' appears twice");
+                throw bad(line, "key '" + OneLineEscaper.of(key) + "' appears twice");
             }
             if (key.equals("<<")) {
                 throw bad(line, "merging with << is not supported. Write each option in a line of its own");
@@ -189,7 +189,7 @@ final class FlatYamlParser {
     private BadOptionException noValue(String key, int line, String more) {
         return bad(
                 line,
-                "key '" + OneLine.of(key) + "' has no value. Write one after the colon, or remove the line" + more);
+                "key '" + OneLineEscaper.of(key) + "' has no value. Write one after the colon, or remove the line" + more);
     }
 
     private ScalarNode scalar(Node node) {

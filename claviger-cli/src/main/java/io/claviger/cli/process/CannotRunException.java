@@ -24,17 +24,17 @@ public final class CannotRunException extends Exception {
     }
 
     static CannotRunException notFound(String name, String remark) {
-        return new CannotRunException("command not found: '" + OneLine.of(name) + "'" + remark, NOT_FOUND);
+        return new CannotRunException("command not found: '" + OneLineEscaper.of(name) + "'" + remark, NOT_FOUND);
     }
 
     static CannotRunException notExecutable(String name, String reason) {
         return new CannotRunException(
-                "cannot execute: '" + OneLine.of(name) + "': " + OneLine.of(reason), NOT_EXECUTABLE);
+                "cannot execute: '" + OneLineEscaper.of(name) + "': " + OneLineEscaper.of(reason), NOT_EXECUTABLE);
     }
 
     static CannotRunException windowsLineEnds(String name) {
         return new CannotRunException(
-                "cannot execute: '" + OneLine.of(name)
+                "cannot execute: '" + OneLineEscaper.of(name)
                         + "': the script has Windows line ends (CR LF). Save it with Unix line ends, or run dos2unix",
                 NOT_FOUND);
     }
@@ -64,12 +64,12 @@ public final class CannotRunException extends Exception {
     }
 
     /** Returns whether a signal came before the start. Then the tool ends as at a signal while it waits: silently. */
-    public boolean isOfSignal() {
+    public boolean isCausedBySignal() {
         return status > NOT_FOUND;
     }
 
     /** Returns whether the command itself is the cause, and neither a signal nor the end of the lock. */
-    public boolean isOfCommand() {
+    public boolean isCausedByCommand() {
         return status == NOT_FOUND || status == NOT_EXECUTABLE;
     }
 

@@ -30,7 +30,7 @@ public final class LockedCommand {
      * @param timeLeft see {@link LockedCommand#killAfter}
      * @param onEnd called once with the exit status; if signal n ended the command, the status is 128 + n
      */
-    public record Plan(
+    public record LaunchSpec(
             List<String> words,
             Consumer<Map<String, String>> environment,
             Duration grace,
@@ -47,7 +47,7 @@ public final class LockedCommand {
 
     /** Returns whether a command would get an argument of this program unchanged. */
     public static boolean canPass(String argument) {
-        return argument.indexOf(UNDECODED) < 0 || Supervisor.current().isPresent();
+        return argument.indexOf(UNDECODED) < 0 || SupervisorConnection.current().isPresent();
     }
 
     /**
@@ -59,9 +59,9 @@ public final class LockedCommand {
      */
     public static void require(String name, Optional<String> searchPath) throws CannotRunException {
         if ((name + searchPath.orElse("")).indexOf(UNDECODED) >= 0) {
-            return; // Java cannot name the file. The start will tell.
+            return; // Java cannot name the file. A missing program then fails at the start.
         }
-        switch (CommandLookup.find(name, searchPath)) {
+        switch (ExecutableLookup.find(name, searchPath)) {
             case NOT_FOUND -> throw CannotRunException.notFound(name, "");
             case NOT_EXECUTABLE -> throw CannotRunException.notExecutable(name, "Permission denied");
             case DIRECTORY -> throw CannotRunException.notExecutable(name, "Is a directory");
@@ -76,17 +76,17 @@ public final class LockedCommand {
      * @throws CannotRunException if the operating system refuses to run the program, or if a signal or the end of the
      *     lock came first
      */
-    public static LockedCommand start(Plan plan) throws CannotRunException, InterruptedException {
+    public static LockedCommand start(LaunchSpec spec) throws CannotRunException, InterruptedException {
         Map<String, String> environment = new HashMap<>(CallerEnvironment.variables());
-        plan.environment().accept(environment);
+        spec.environment().accept(environment);
         String mark = ProcessTree.newMark();
         // If a locked command starts another one, the inner command carries both marks. So both tools can find it.
         environment.merge(ProcessTree.MARK_VARIABLE, mark, String::concat);
-        Optional<Supervisor> supervisor = Supervisor.current();
+        Optional<SupervisorConnection> supervisor = SupervisorConnection.current();
         return new LockedCommand(
                 supervisor.isPresent()
-                        ? SupervisedProcess.start(supervisor.get(), plan, environment, mark)
-                        : ChildProcess.start(plan, environment, mark),
+                        ? SupervisedProcess.start(supervisor.get(), spec, environment, mark)
+                        : UnsupervisedProcess.start(spec, environment, mark),
                 mark);
     }
 
@@ -102,9 +102,9 @@ public final class LockedCommand {
         return running.isEmpty() ? tree.running() : running;
     }
 
-    /** Passes a signal on to the command, unless the command has got it already. */
-    public void passOn(Signals.Kind kind) {
-        process.passOn(kind);
+    /** Forwards a signal to the command, unless the command has got it already. */
+    public void forwardSignal(Signals.Kind kind) {
+        process.forwardSignal(kind);
     }
 
     /**
@@ -136,7 +136,7 @@ public final class LockedCommand {
     }
 
     /** Returns whether an exit status means that HUP, INT or TERM ended the program. */
-    public static boolean isOfSignal(int status) {
+    public static boolean isSignalStatus(int status) {
         return Arrays.stream(Signals.Kind.values()).anyMatch(kind -> kind.status() == status);
     }
 }

@@ -44,15 +44,15 @@ final class ProcessTree {
                 member.descendants().forEach(seen::add);
             }
         }
-        seen.addAll(Proc.withEnvironment(mark));
+        seen.addAll(ProcFsReader.withEnvironment(mark));
         return seen.stream().filter(ProcessTree::isRunning).toList();
     }
 
     private static boolean isRunning(ProcessHandle process) {
         // A zombie has ended. The system may list it forever if its parent does not collect it.
         return process.isAlive()
-                && !Proc.stat(Long.toString(process.pid()))
-                        .map(Proc.Stat::zombie)
+                && !ProcFsReader.stat(Long.toString(process.pid()))
+                        .map(ProcFsReader.Stat::zombie)
                         .orElse(false);
     }
 }

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Handles and sends the signals that end a tool. Under a {@link Supervisor}, they arrive as its messages. */
+/** Handles and sends the signals that end a tool. Under a {@link SupervisorConnection}, they arrive as its messages. */
 public final class Signals {
     /** A signal with its POSIX number. */
     public enum Kind {
@@ -38,7 +38,7 @@ public final class Signals {
      * @throws IllegalStateException if this JVM cannot handle signals
      */
     public static void handle(Consumer<Kind> handler) {
-        Optional<Supervisor> supervisor = Supervisor.current();
+        Optional<SupervisorConnection> supervisor = SupervisorConnection.current();
         if (supervisor.isPresent()) {
             supervisor.get().onSignal(handler);
             return;
@@ -120,6 +120,6 @@ public final class Signals {
      * supervisor, a {@code kill -INT} does not reach the command if the tool runs in the foreground of a terminal.
      */
     static boolean terminalInterruptsCommand() {
-        return Proc.stat("self").map(s -> s.group() == s.foregroundGroup()).orElse(false);
+        return ProcFsReader.stat("self").map(s -> s.group() == s.foregroundGroup()).orElse(false);
     }
 }

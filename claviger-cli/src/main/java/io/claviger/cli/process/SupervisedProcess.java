@@ -16,17 +16,17 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A command that the {@link Supervisor} runs. It has the arguments, the environment and all other state of the caller. */
-final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
+/** A command that the {@link SupervisorConnection} runs. It has the arguments, the environment and all other state of the caller. */
+final class SupervisedProcess implements CommandProcess, SupervisorConnection.MessageListener {
     private static final int KILLED = 137;
 
     /** A deadline is sent only if it is this much later than the previous one. Smaller changes come from rounding. */
     private static final Duration DEADLINE_STEP = Duration.ofMillis(30);
 
-    private final Supervisor supervisor;
+    private final SupervisorConnection supervisor;
     private final String program;
     private final IntConsumer onEnd;
-    private final CountDownLatch answered = new CountDownLatch(1);
+    private final CountDownLatch responded = new CountDownLatch(1);
 
     /** The uptime at which the watchdog kills the command; zero if there is none. */
     private Duration deadline = Duration.ZERO;
@@ -39,7 +39,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
     private volatile boolean ended;
     private volatile boolean signalled;
 
-    private SupervisedProcess(Supervisor supervisor, String program, IntConsumer onEnd) {
+    private SupervisedProcess(SupervisorConnection supervisor, String program, IntConsumer onEnd) {
         this.supervisor = supervisor;
         this.program = program;
         this.onEnd = onEnd;
@@ -47,16 +47,16 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
 
     /** @param environment the command's environment, as far as this JVM can see it; only the changes are sent */
     static SupervisedProcess start(
-            Supervisor supervisor, LockedCommand.Plan plan, Map<String, String> environment, String mark)
+            SupervisorConnection supervisor, LockedCommand.LaunchSpec spec, Map<String, String> environment, String mark)
             throws CannotRunException, InterruptedException {
         SupervisedProcess process =
-                new SupervisedProcess(supervisor, plan.words().get(0), plan.onEnd());
+                new SupervisedProcess(supervisor, spec.words().get(0), spec.onEnd());
         supervisor.listen(process);
-        supervisor.send(words(plan.words(), supervisor.arguments())
+        supervisor.send(words(spec.words(), supervisor.arguments())
                 + changes(environment)
-                + "start " + mark + " " + seconds(plan.grace()) + " "
-                + process.nextDeadline(plan.timeLeft()).orElse("") + "\n");
-        process.awaitAnswer(plan.timeLeft().get());
+                + "start " + mark + " " + seconds(spec.grace()) + " "
+                + process.nextDeadline(spec.timeLeft()).orElse("") + "\n");
+        process.awaitResponse(spec.timeLeft().get());
         return process;
     }
 
@@ -94,9 +94,9 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
         return time.toMillis() + "e-3"; // Perl reads an exponent.
     }
 
-    private void awaitAnswer(Optional<Duration> timeLeft) throws CannotRunException, InterruptedException {
-        // A supervisor that is stopped does not answer. After the deadline, it no longer starts the command.
-        answered.await(timeLeft.map(Duration::toNanos).orElse(Long.MAX_VALUE), TimeUnit.NANOSECONDS);
+    private void awaitResponse(Optional<Duration> timeLeft) throws CannotRunException, InterruptedException {
+        // A supervisor that is stopped does not respond. After the deadline, it no longer starts the command.
+        responded.await(timeLeft.map(Duration::toNanos).orElse(Long.MAX_VALUE), TimeUnit.NANOSECONDS);
         CannotRunException refused = failure;
         if (refused != null) {
             throw refused;
@@ -113,7 +113,7 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
                 handle = ProcessHandle.of(Long.parseLong(message.get(1))).orElse(null);
                 exists = true;
             }
-            case "running" -> answered.countDown();
+            case "running" -> responded.countDown();
             case "failed" -> {
                 String reason = new String(HexFormat.of().parseHex(message.get(2)), StandardCharsets.UTF_8);
                 fail(CannotRunException.ofErrno(program, Integer.parseInt(message.get(1)), reason));
@@ -126,15 +126,15 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
 
     /** The command counts as ended by a signal, so that the tool stops all of its processes. */
     @Override
-    public void gone() {
+    public void onSupervisorKilled() {
         end(KILLED, true);
-        answered.countDown();
+        responded.countDown();
     }
 
     private void fail(CannotRunException problem) {
         failure = problem;
-        answered.countDown();
-        // If the caller has stopped waiting for the answer, it waits for the end.
+        responded.countDown();
+        // If the caller has stopped waiting for the response, it waits for the end.
         end(problem.status(), false);
     }
 
@@ -156,9 +156,9 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
         return !ended;
     }
 
-    /** The supervisor has already passed the signal on. */
+    /** The supervisor has already forwarded the signal. */
     @Override
-    public void passOn(Signals.Kind kind) {}
+    public void forwardSignal(Signals.Kind kind) {}
 
     @Override
     public boolean wasSignalled() {
@@ -167,12 +167,12 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
 
     @Override
     public void killAfter(Supplier<Optional<Duration>> timeLeft) {
-        nextDeadline(timeLeft).ifPresent(time -> supervisor.tellWatchdog("deadline " + time + "\n"));
+        nextDeadline(timeLeft).ifPresent(time -> supervisor.sendToWatchdog("deadline " + time + "\n"));
     }
 
     private Optional<String> nextDeadline(Supplier<Optional<Duration>> timeLeft) {
         // In this order, a pause between the two calls makes the deadline earlier, not later.
-        Duration now = Proc.uptime();
+        Duration now = ProcFsReader.uptime();
         expired |= hasPassed(now);
         Optional<Duration> next =
                 timeLeft.get().map(now::plus).filter(time -> time.compareTo(deadline.plus(DEADLINE_STEP)) > 0);
@@ -186,12 +186,12 @@ final class SupervisedProcess implements CommandProcess, Supervisor.Listener {
 
     @Override
     public boolean hasExpired() {
-        return expired || hasPassed(Proc.uptime());
+        return expired || hasPassed(ProcFsReader.uptime());
     }
 
     @Override
     public void finish() {
         supervisor.send("done\n");
-        supervisor.tellWatchdog("done\n");
+        supervisor.sendToWatchdog("done\n");
     }
 }

@@ -4,7 +4,7 @@ import io.claviger.cli.command.ExitCodes;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.Stopper;
+import io.claviger.cli.process.ProcessTerminator;
 import io.claviger.internal.Durations;
 import java.time.Duration;
 import java.util.List;
@@ -132,7 +132,7 @@ final class CommandSupervisor {
             validity.lost(loss);
         } else if (event instanceof HolderEvent.Signalled signal) {
             firstSignal = firstSignal.or(() -> Optional.of(signal.signal()));
-            command.passOn(signal.signal());
+            command.forwardSignal(signal.signal());
         }
     }
 
@@ -160,7 +160,7 @@ final class CommandSupervisor {
 
     /** Stops the processes of the command, and waits until none of them runs. */
     private int stop(int status) throws InterruptedException {
-        Stopper stopper = new Stopper(grace, KILL_LIMIT, say);
+        ProcessTerminator stopper = new ProcessTerminator(grace, KILL_LIMIT, say);
         boolean stoppable = true;
         while (true) {
             List<ProcessHandle> running = command.running();

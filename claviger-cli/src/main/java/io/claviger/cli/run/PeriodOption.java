@@ -2,8 +2,8 @@ package io.claviger.cli.run;
 
 import io.claviger.cli.options.BadOptionException;
 import io.claviger.cli.output.LockFormatter;
-import io.claviger.cli.process.HostCalendar;
-import io.claviger.cli.process.HostZone;
+import io.claviger.cli.process.HostLocalTimeReader;
+import io.claviger.cli.process.HostTimeZone;
 import io.claviger.internal.StrayCharacters;
 import io.claviger.once.CalendarPeriod;
 import io.claviger.once.Occurrence;
@@ -78,7 +78,7 @@ final class PeriodOption {
             throw new BadOptionException("TZ names the time zone " + zone
                     + ", which this host does not have. Correct TZ, or install tzdata");
         });
-        HostZone zone = new HostZone(environment);
+        HostTimeZone zone = new HostTimeZone(environment);
         Instant start = now.toInstant();
         Occurrence current =
                 CronSchedule.allIn(schedules, zone.name(), zone::offsetAt).at(start, tolerance);
@@ -119,7 +119,7 @@ final class PeriodOption {
         Optional<String> missing = missingZone(now, environment);
         missing.ifPresent(zone -> say.accept("WARNING: this host has no time zone " + zone
                 + ", so --once-per uses UTC. Correct TZ, or install tzdata"));
-        HostZone zone = new HostZone(environment);
+        HostTimeZone zone = new HostTimeZone(environment);
         Occurrence period = Occurrence.of(unit, now);
         UnaryOperator<Instant> inZone = time -> sameLocalTime(time.atZone(now.getZone()), zone::offsetAt);
         return new OncePlan.Period(
@@ -168,13 +168,13 @@ final class PeriodOption {
     }
 
     private static ZonedDateTime now(Map<String, String> environment) {
-        return HostCalendar.now(environment)
+        return HostLocalTimeReader.now(environment)
                 .orElseThrow(() -> new BadOptionException(
                         NAME, "needs the program 'date' for the local time. Install it, or pass the key with --once"));
     }
 
     private static Optional<String> missingZone(ZonedDateTime now, Map<String, String> environment) {
-        return HostCalendar.missingZone(environment)
+        return HostLocalTimeReader.missingZone(environment)
                 .filter(zone -> now.getOffset().equals(ZoneOffset.UTC) && !zone.equals("Etc/UTC"))
                 .map(LockFormatter::quoted);
     }

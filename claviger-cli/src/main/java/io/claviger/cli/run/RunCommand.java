@@ -104,10 +104,10 @@ public final class RunCommand extends CliCommand {
                             ExitCodes.USAGE));
             throw wrong;
         } catch (CannotRunException e) {
-            if (!e.isOfSignal()) {
+            if (!e.isCausedBySignal()) {
                 printError(String.valueOf(e.getMessage()));
             }
-            job.filter(started -> e.isOfCommand())
+            job.filter(started -> e.isCausedByCommand())
                     .ifPresent(started -> recordFailure(started, String.valueOf(e.getMessage()), e.status()));
             return e.status();
         } catch (EndedException e) {
@@ -203,7 +203,7 @@ public final class RunCommand extends CliCommand {
             attempts.notStarted();
             return ExitCodes.LOST;
         }
-        LockedCommand.Plan plan = new LockedCommand.Plan(
+        LockedCommand.LaunchSpec plan = new LockedCommand.LaunchSpec(
                 command,
                 environment -> {
                     JobEnvironment.describe(leases, selection.names(), environment);

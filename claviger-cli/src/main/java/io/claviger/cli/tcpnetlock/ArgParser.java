@@ -1,6 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -132,7 +132,7 @@ final class ArgParser {
         try {
             number = Long.parseLong(text.strip());
         } catch (NumberFormatException e) {
-            throw error("argument " + option + ": invalid int value: '" + OneLine.of(text) + "'");
+            throw error("argument " + option + ": invalid int value: '" + OneLineEscaper.of(text) + "'");
         }
         if (number < min) {
             throw error("argument " + option + ": " + number + " is an invalid positive int value");

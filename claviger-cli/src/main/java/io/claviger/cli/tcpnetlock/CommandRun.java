@@ -3,7 +3,7 @@ package io.claviger.cli.tcpnetlock;
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
 import io.claviger.cli.process.Signals;
-import io.claviger.cli.process.Stopper;
+import io.claviger.cli.process.ProcessTerminator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -63,7 +63,7 @@ final class CommandRun {
     static CommandRun start(List<String> command, String lockName, Console console, BlockingQueue<Event> events)
             throws CannotRunException, InterruptedException {
         // The lock has no timeout: it ends with the connection.
-        LockedCommand started = LockedCommand.start(new LockedCommand.Plan(
+        LockedCommand started = LockedCommand.start(new LockedCommand.LaunchSpec(
                 command,
                 environment -> {},
                 GRACE,
@@ -98,7 +98,7 @@ final class CommandRun {
             }
             if (event instanceof Event.Signalled signalled) {
                 Signals.Kind kind = signalled.signal();
-                command.passOn(kind);
+                command.forwardSignal(kind);
                 if (kind != Signals.Kind.INT) {
                     return stopped(kind.status(), false);
                 }
@@ -114,7 +114,7 @@ final class CommandRun {
      * the event for the signal.
      */
     private Outcome ended(int status) throws InterruptedException {
-        if (LockedCommand.isOfSignal(status)
+        if (LockedCommand.isSignalStatus(status)
                 && events.poll(OWN_SIGNAL_DELAY.toMillis(), TimeUnit.MILLISECONDS) instanceof Event.Signalled own) {
             return stopped(
                     own.signal() == Signals.Kind.INT
@@ -137,7 +137,7 @@ final class CommandRun {
      */
     private boolean stop(boolean alreadyLost) throws InterruptedException {
         boolean lost = alreadyLost;
-        Stopper stopper = new Stopper(GRACE, KILL_LIMIT, console::line);
+        ProcessTerminator stopper = new ProcessTerminator(GRACE, KILL_LIMIT, console::line);
         while (true) {
             // This check comes first. If the command has ended, the processes found below are those that it left
             // behind.
@@ -154,7 +154,7 @@ final class CommandRun {
                 report(loss.loss());
                 lost = true;
             } else if (event instanceof Event.Signalled signalled) {
-                command.passOn(signalled.signal());
+                command.forwardSignal(signalled.signal());
             }
         }
     }

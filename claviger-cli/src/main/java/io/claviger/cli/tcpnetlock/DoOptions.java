@@ -1,7 +1,7 @@
 package io.claviger.cli.tcpnetlock;
 
 import io.claviger.cli.process.LockedCommand;
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -124,7 +124,7 @@ record DoOptions(
             return derived;
         }
         if (!Names.isLockName(name)) {
-            throw args.error("Lock name is invalid: '" + OneLine.of(name) + "'");
+            throw args.error("Lock name is invalid: '" + OneLineEscaper.of(name) + "'");
         }
         return name;
     }
@@ -135,7 +135,7 @@ record DoOptions(
     private static void requireRepresentable(List<String> command, ArgParser args) {
         for (String word : command) {
             if (!LockedCommand.canPass(word)) {
-                throw args.error("the locale cannot represent the argument '" + OneLine.of(word)
+                throw args.error("the locale cannot represent the argument '" + OneLineEscaper.of(word)
                         + "'; set LC_ALL to one that can, such as C.UTF-8");
             }
         }

@@ -3,7 +3,7 @@ package io.claviger.cli.tcpnetlock;
 import static io.claviger.internal.BoundSessions.PROBE_INTERVAL;
 import static io.claviger.internal.BoundSessions.SILENCE_LIMIT;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -118,7 +118,7 @@ final class HeldLock implements AutoCloseable {
             scheduleKeepAlive();
             while (step()) {}
         } catch (IOException e) {
-            lost(new Disconnected(OneLine.of(String.valueOf(e.getMessage()))));
+            lost(new Disconnected(OneLineEscaper.of(String.valueOf(e.getMessage()))));
         }
     }
 
@@ -141,7 +141,7 @@ final class HeldLock implements AutoCloseable {
             lost(new Disconnected("the server closed the connection"));
             return false;
         }
-        lost(new UnexpectedAnswer("unexpected response '" + OneLine.of(line.get()) + "'"));
+        lost(new UnexpectedAnswer("unexpected response '" + OneLineEscaper.of(line.get()) + "'"));
         return false;
     }
 

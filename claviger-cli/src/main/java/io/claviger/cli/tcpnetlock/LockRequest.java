@@ -1,6 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.internal.SystemError;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -69,7 +69,7 @@ record LockRequest(Endpoint server, String lockName) {
                         answer = send();
                     } catch (RuntimeException e) {
                         // The caller waits for an answer, so a failure must also become an answer.
-                        answer = new NoAnswer(OneLine.of(e.toString()));
+                        answer = new NoAnswer(OneLineEscaper.of(e.toString()));
                     }
                     then.accept(answer);
                 },
@@ -89,7 +89,7 @@ record LockRequest(Endpoint server, String lockName) {
         if (e instanceof SocketTimeoutException) {
             return new Unreachable("Connection timed out");
         }
-        return new Unreachable(OneLine.of(String.valueOf(e.getMessage())));
+        return new Unreachable(OneLineEscaper.of(String.valueOf(e.getMessage())));
     }
 
     private Answer ask(TextConnection connection) {
@@ -102,7 +102,7 @@ record LockRequest(Endpoint server, String lockName) {
             return line.map(l -> understand(connection, l, askedNanos))
                     .orElseGet(() -> new NoAnswer("no response within " + ANSWER_TIMEOUT.toSeconds() + " s"));
         } catch (IOException e) {
-            return new NoAnswer(OneLine.of(String.valueOf(e.getMessage())));
+            return new NoAnswer(OneLineEscaper.of(String.valueOf(e.getMessage())));
         }
     }
 
@@ -113,8 +113,8 @@ record LockRequest(Endpoint server, String lockName) {
             case "not-granted" -> new NotGranted(Optional.empty());
             case "err" ->
                 new NotGranted(Optional.of(
-                        codeAndRest.length == 1 ? "the server gave no reason" : OneLine.of(codeAndRest[1])));
-            default -> new NoAnswer("unexpected response '" + OneLine.of(line) + "'");
+                        codeAndRest.length == 1 ? "the server gave no reason" : OneLineEscaper.of(codeAndRest[1])));
+            default -> new NoAnswer("unexpected response '" + OneLineEscaper.of(line) + "'");
         };
     }
 }

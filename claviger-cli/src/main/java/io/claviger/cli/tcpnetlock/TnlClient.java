@@ -1,6 +1,6 @@
 package io.claviger.cli.tcpnetlock;
 
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.cli.process.Signals;
 import java.io.PrintStream;
 import java.util.Map;
@@ -56,7 +56,7 @@ public final class TnlClient {
         ClientOptions options = ClientOptions.of(parser.parse(args), environment);
         Console console = Console.of(err, "tcpnetlock.cli.tnl_client", parser);
         if (!Names.isLockName(options.lockName())) {
-            console.line("Lock name is invalid: '" + OneLine.of(options.lockName()) + "'");
+            console.line("Lock name is invalid: '" + OneLineEscaper.of(options.lockName()) + "'");
             return UNEXPECTED;
         }
         return new TnlClient(options, out, console, events).acquireAndHold();

@@ -2,7 +2,7 @@ package io.claviger.cli.tcpnetlock;
 
 import io.claviger.cli.process.CannotRunException;
 import io.claviger.cli.process.LockedCommand;
-import io.claviger.cli.process.OneLine;
+import io.claviger.cli.process.OneLineEscaper;
 import io.claviger.cli.process.Signals;
 import java.io.PrintStream;
 import java.util.List;
@@ -118,7 +118,7 @@ public final class TnlDo {
     private int runHolding(LockRequest.Granted granted) throws InterruptedException {
         try (HeldLock lock = HeldLock.watch(granted, options.keepAlive(), loss -> events.add(new Event.Lost(loss)))) {
             console.info("Lock '" + options.lockName() + "' was granted. Proceeding with command '"
-                    + OneLine.of(options.command().toString()) + "'");
+                    + OneLineEscaper.of(options.command().toString()) + "'");
             CommandRun.Outcome outcome = runCommand();
             if (outcome.held()) {
                 lock.release().ifPresent(problem -> console.unconfirmedRelease(options.lockName(), problem));
@@ -134,7 +134,7 @@ public final class TnlDo {
             LockedCommand.require(argv.get(0), searchPath);
             return start(argv);
         } catch (CannotRunException e) {
-            if (e.isOfSignal()) {
+            if (e.isCausedBySignal()) {
                 boolean interrupted = e.status() == Signals.Kind.INT.status();
                 return new CommandRun.Outcome(interrupted ? CommandRun.INTERRUPTED : e.status(), true);
             }

@@ -89,7 +89,7 @@ public final class TestProcesses implements AfterEachCallback {
     private static void endAll() {
         // A process may start during a search, so the search is repeated.
         for (int i = 0; i < SWEEPS; i++) {
-            List<ProcessHandle> running = Proc.withEnvironment(OURS);
+            List<ProcessHandle> running = ProcFsReader.withEnvironment(OURS);
             if (running.isEmpty()) {
                 return;
             }

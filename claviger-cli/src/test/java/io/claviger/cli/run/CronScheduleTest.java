@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.claviger.cli.process.HostZone;
+import io.claviger.cli.process.HostTimeZone;
 import io.claviger.once.Occurrence;
 import io.claviger.once.Timetable;
 import java.nio.file.Files;
@@ -64,7 +64,7 @@ class CronScheduleTest {
             """)
     void O7_theKeyIsTheLatestScheduledTime_inTheZoneThatDateKnows(
             String schedule, Instant now, String key, Instant next) {
-        HostZone berlin = new HostZone(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"));
+        HostTimeZone berlin = new HostTimeZone(Map.of("TZ", "CET-1CEST,M3.5.0,M10.5.0/3"));
         Occurrence found = CronSchedule.parse(schedule).in("", berlin::offsetAt).at(now);
         assertThat(found.key()).isEqualTo(key);
         assertThat(found.next()).isEqualTo(next);

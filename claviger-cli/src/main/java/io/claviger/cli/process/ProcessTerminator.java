@@ -11,11 +11,11 @@ import java.util.function.Consumer;
  * Stops processes. Sends TERM to each process, and KILL to all that still run after a grace. Gives up after a further
  * limit. The time runs from the first call. Not thread-safe.
  */
-public final class Stopper {
+public final class ProcessTerminator {
     private final Duration grace;
     private final Duration killLimit;
-    private final Consumer<String> say;
-    private final Set<ProcessHandle> told = new HashSet<>();
+    private final Consumer<String> reporter;
+    private final Set<ProcessHandle> sentTerm = new HashSet<>();
     private final Set<ProcessHandle> resumed = new HashSet<>();
     private boolean started;
     private boolean atOnce;
@@ -23,16 +23,16 @@ public final class Stopper {
     private long startNanos;
 
     /**
-     * Creates a stopper that has not started yet.
+     * Creates a terminator that has not started yet.
      *
      * @param grace time between TERM and KILL
-     * @param killLimit time after the first KILL until the stopper gives up on processes that still run
-     * @param say prints a line for the user if KILL is needed or has no effect
+     * @param killLimit time after the first KILL until the terminator gives up on processes that still run
+     * @param reporter prints a line for the user if KILL is needed or has no effect
      */
-    public Stopper(Duration grace, Duration killLimit, Consumer<String> say) {
+    public ProcessTerminator(Duration grace, Duration killLimit, Consumer<String> reporter) {
         this.grace = grace;
         this.killLimit = killLimit;
-        this.say = say;
+        this.reporter = reporter;
     }
 
     /** Ends the grace at once: the next {@link #step} sends KILL. */
@@ -48,7 +48,7 @@ public final class Stopper {
      * Sends the signals that are due now.
      *
      * @param running at least one process
-     * @return false if the stopper gives up
+     * @return false if the terminator gives up
      */
     public boolean step(List<ProcessHandle> running) {
         if (!started) {
@@ -57,18 +57,18 @@ public final class Stopper {
         }
         long overdueNanos = System.nanoTime() - startNanos - grace.toNanos();
         if (overdueNanos > killLimit.toNanos()) {
-            say.accept("ERROR: cannot stop all of the command's processes, still running: " + pids(running));
+            reporter.accept("ERROR: cannot stop all of the command's processes, still running: " + pids(running));
             return false;
         }
         if (overdueNanos < 0) {
             // Each process gets TERM only once, so that its signal handler does not run repeatedly.
-            running.stream().filter(told::add).forEach(ProcessHandle::destroy);
+            running.stream().filter(sentTerm::add).forEach(ProcessHandle::destroy);
             return true;
         }
         if (!killing) {
             killing = true;
             String when = atOnce ? "now" : seconds(grace) + " s after TERM";
-            say.accept("WARNING: still running " + when + ", sending KILL: " + pids(running));
+            reporter.accept("WARNING: still running " + when + ", sending KILL: " + pids(running));
         }
         running.forEach(ProcessHandle::destroyForcibly);
         return true;
@@ -80,7 +80,7 @@ public final class Stopper {
      */
     public void resume() {
         ProcessHandle[] suspended =
-                told.stream().filter(Stopper::isSuspended).filter(resumed::add).toArray(ProcessHandle[]::new);
+                sentTerm.stream().filter(ProcessTerminator::isSuspended).filter(resumed::add).toArray(ProcessHandle[]::new);
         if (suspended.length > 0) {
             Signals.send("CONT", suspended);
         }
@@ -88,8 +88,8 @@ public final class Stopper {
 
     private static boolean isSuspended(ProcessHandle process) {
         return process.isAlive()
-                && Proc.stat(Long.toString(process.pid()))
-                        .filter(Proc.Stat::stopped)
+                && ProcFsReader.stat(Long.toString(process.pid()))
+                        .filter(ProcFsReader.Stat::stopped)
                         .isPresent();
     }
 

@@ -19,7 +19,7 @@ import java.util.Optional;
  * such as {@code CET-1CEST,M3.5.0,M10.5.0/3}, reads the sign of {@code GMT+5} the other way, prefers an outdated
  * {@code /etc/timezone}, and has its own copy of the zones.
  */
-public final class HostCalendar {
+public final class HostLocalTimeReader {
     /** The {@code PATH} of a job may lack the system's directories, or begin with another {@code date}. */
     private static final List<String> PROGRAMS = List.of("/bin/date", "/usr/bin/date", "date");
 
@@ -27,11 +27,11 @@ public final class HostCalendar {
     private static final String ZONE_DIRECTORY = "TZDIR";
     private static final int MAX_OUTPUT_BYTES = 64;
 
-    private HostCalendar() {}
+    private HostLocalTimeReader() {}
 
     /** Returns the local time, with its offset from UTC; empty if {@code date} cannot be run. <b>Blocks</b> briefly. */
     public static Optional<ZonedDateTime> now(Map<String, String> environment) {
-        return ask(List.of(), environment);
+        return query(List.of(), environment);
     }
 
     /** Like {@link #now}, for another time. The option for that is {@code -d} in GNU and BusyBox, and {@code -r} in BSD. */
@@ -39,10 +39,10 @@ public final class HostCalendar {
         List<String> option = System.getProperty("os.name", "").matches("Mac.*|.*BSD")
                 ? List.of("-r", String.valueOf(epochSecond))
                 : List.of("-d", "@" + epochSecond);
-        return ask(option, environment);
+        return query(option, environment);
     }
 
-    private static Optional<ZonedDateTime> ask(List<String> options, Map<String, String> environment) {
+    private static Optional<ZonedDateTime> query(List<String> options, Map<String, String> environment) {
         return PROGRAMS.stream()
                 .map(program -> run(program, options, environment))
                 .filter(Optional::isPresent)

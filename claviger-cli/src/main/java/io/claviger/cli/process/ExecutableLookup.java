@@ -13,7 +13,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Optional;
 
 /** Finds the program of a command as execvp(3) does. Distinguishes a missing program from one that cannot be run. */
-enum CommandLookup {
+enum ExecutableLookup {
     FOUND,
     WINDOWS_LINE_ENDS,
     DIRECTORY,
@@ -32,17 +32,17 @@ enum CommandLookup {
      * @param name the program as on the command line; a name with a slash is a path
      * @param searchPath the value of PATH, if it is set
      */
-    static CommandLookup find(String name, Optional<String> searchPath) {
+    static ExecutableLookup find(String name, Optional<String> searchPath) {
         if (name.isEmpty()) {
             return NOT_FOUND;
         }
         if (name.indexOf('/') >= 0) {
             return inspect(name);
         }
-        CommandLookup best = NOT_FOUND;
+        ExecutableLookup best = NOT_FOUND;
         // An empty element is the current directory. The limit -1 keeps empty elements at the end.
-        for (String place : searchPath.orElse(DEFAULT_PATH).split(File.pathSeparator, -1)) {
-            CommandLookup here = inspect(place.isEmpty() ? "./" + name : place + "/" + name);
+        for (String directory : searchPath.orElse(DEFAULT_PATH).split(File.pathSeparator, -1)) {
+            ExecutableLookup here = inspect(directory.isEmpty() ? "./" + name : directory + "/" + name);
             if (here.compareTo(best) < 0) {
                 best = here;
             }
@@ -53,7 +53,7 @@ enum CommandLookup {
         return best;
     }
 
-    private static CommandLookup inspect(String file) {
+    private static ExecutableLookup inspect(String file) {
         try {
             Path path = Path.of(file);
             BasicFileAttributes attributes = Files.readAttributes(path, BasicFileAttributes.class);

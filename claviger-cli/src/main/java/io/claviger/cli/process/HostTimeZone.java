@@ -8,22 +8,22 @@ import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The time zone of cron and the shell, learned from a few calls of {@link HostCalendar}. Not thread-safe. */
-public final class HostZone {
+/** The time zone of cron and the shell, learned from a few calls of {@link HostLocalTimeReader}. Not thread-safe. */
+public final class HostTimeZone {
     /** About eleven days. No zone changes its offset and changes it back within this time. */
     private static final long SPAN_MINUTES = 1 << 14;
 
     private final Map<String, String> environment;
     private final Map<Long, ZoneOffset> byMinute = new HashMap<>();
 
-    public HostZone(Map<String, String> environment) {
+    public HostTimeZone(Map<String, String> environment) {
         this.environment = environment;
     }
 
     /** Returns the name of the zone, such as {@code Europe/Berlin}; empty if it is unknown. */
     public String name() {
         String zone =
-                environment.getOrDefault(HostCalendar.ZONE, "/etc/localtime").replaceFirst("^:", "");
+                environment.getOrDefault(HostLocalTimeReader.ZONE, "/etc/localtime").replaceFirst("^:", "");
         if (!zone.startsWith("/")) {
             return zone.isEmpty() ? "UTC" : zone;
         }
@@ -39,23 +39,23 @@ public final class HostZone {
     /**
      * Returns the offset from UTC at a time. <b>May block</b> briefly.
      *
-     * @throws UnsupportedOperationException if {@code date} cannot tell it
+     * @throws UnsupportedOperationException if {@code date} cannot determine it
      */
     public ZoneOffset offsetAt(Instant time) {
         long minute = Math.floorDiv(time.getEpochSecond(), 60);
         for (long span = SPAN_MINUTES; span > 1; span /= 2) {
             long start = minute - Math.floorMod(minute, span);
-            if (ask(start).equals(ask(start + span))) {
-                return ask(start);
+            if (queryOffset(start).equals(queryOffset(start + span))) {
+                return queryOffset(start);
             }
         }
-        return ask(minute);
+        return queryOffset(minute);
     }
 
-    private ZoneOffset ask(long minute) {
+    private ZoneOffset queryOffset(long minute) {
         return byMinute.computeIfAbsent(
                 minute,
-                unknown -> HostCalendar.at(60 * minute, environment)
+                unknown -> HostLocalTimeReader.at(60 * minute, environment)
                         .orElseThrow(
                                 () -> new UnsupportedOperationException(
                                         "needs a program 'date' that can print other times than the current one. Install coreutils"))

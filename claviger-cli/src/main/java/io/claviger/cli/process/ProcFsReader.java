@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Reads process data from Linux's proc(5) that the JDK does not provide. On other systems, the results are empty. */
-final class Proc {
+final class ProcFsReader {
     private static final Path ROOT = Path.of("/proc");
 
     /**
@@ -33,7 +33,7 @@ final class Proc {
         }
     }
 
-    private Proc() {}
+    private ProcFsReader() {}
 
     static Optional<Stat> stat(String pid) {
         try {

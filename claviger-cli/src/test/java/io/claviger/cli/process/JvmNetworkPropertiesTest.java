@@ -8,10 +8,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class NetworkSettingsTest {
+class JvmNetworkPropertiesTest {
     @Test
     void takesOnlyThePropertiesOfTheNetwork_withJavasQuotes() {
-        assertThat(NetworkSettings.properties("-Xmx8g\t-Dfile.encoding=X -Dhttps.proxyHost=a -Dhttps.proxyHost=b\n"
+        assertThat(JvmNetworkProperties.properties("-Xmx8g\t-Dfile.encoding=X -Dhttps.proxyHost=a -Dhttps.proxyHost=b\n"
                         + "-Djavax.net.ssl.trustStore=\"/a b\"/c '-Dhttp.nonProxyHosts=\"x\"|y=z' -Djava.net.flag "
                         + "-javaagent:http.jar -Dclaviger.name=lynk"))
                 .isEqualTo(Map.of(
@@ -26,7 +26,7 @@ class NetworkSettingsTest {
         Path file = Files.writeString(
                 directory.resolve("options"),
                 "# the proxy's name\r\n-Xmx8g\r\n-DsocksProxyHost=a # -DsocksProxyPort=1\r\n");
-        assertThat(NetworkSettings.properties("@/no/such/file @" + file)).isEqualTo(Map.of("socksProxyHost", "a"));
-        assertThat(NetworkSettings.properties("-XX:VMOptionsFile=" + file)).isEqualTo(Map.of("socksProxyHost", "a"));
+        assertThat(JvmNetworkProperties.properties("@/no/such/file @" + file)).isEqualTo(Map.of("socksProxyHost", "a"));
+        assertThat(JvmNetworkProperties.properties("-XX:VMOptionsFile=" + file)).isEqualTo(Map.of("socksProxyHost", "a"));
     }
 }

@@ -4,20 +4,21 @@ package io.claviger.cli.process;
  * Ends the JVM of a program.
  *
  * <p>Since Java 21, {@link System#exit} opens every jar in search of a logger. That is a quarter of the time of a short
- * command. So the launcher lets clients halt, which runs no shutdown hooks. Only a signal needs theirs.
+ * command. So the launcher lets clients halt, which runs no shutdown hooks. Clients need their hooks only after a
+ * signal.
  */
-public final class Exit {
+public final class JvmExit {
     /** The launcher sets this property, unless the user has added an agent or a profiler. */
     private static final String HALTS = "claviger.halts";
 
-    private Exit() {}
+    private JvmExit() {}
 
     /** Ends the JVM with an exit status. Does not return. */
     public static void with(int status) {
         if (Boolean.getBoolean(HALTS)) {
             System.out.flush();
             System.err.flush();
-            Supervisor.current().ifPresent(Supervisor::stopReading);
+            SupervisorConnection.current().ifPresent(SupervisorConnection::stopReading);
             Runtime.getRuntime().halt(status);
         }
         System.exit(status);

@@ -11,18 +11,18 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Runs a user's shell command with a text on its standard input. Its output is shown only if it fails. */
-public final class ShellCommand {
+public final class ShellCommandRunner {
     private static final int MAX_OUTPUT_BYTES = 1_000;
 
     /** A process that the command has left behind may keep its output open. */
     private static final long OUTPUT_WAIT_MILLIS = 1_000;
 
-    private ShellCommand() {}
+    private ShellCommandRunner() {}
 
     /**
      * Runs a command, and kills it and its descendants at a time limit. <b>Blocks</b> until then at most.
      *
-     * @return the rest of a sentence that says how the command has failed; empty if it has ended with 0
+     * @return the rest of a sentence that states how the command has failed; empty if it has ended with 0
      */
     public static Optional<String> run(String command, String input, Duration limit) throws InterruptedException {
         ProcessBuilder builder = new ProcessBuilder("/bin/sh", "-c", command).redirectErrorStream(true);

@@ -3,9 +3,9 @@ package io.claviger.cli.process;
 import java.io.File;
 import java.util.Objects;
 
-/** The installed distribution that this program runs from. */
-public final class Distribution {
-    private Distribution() {}
+/** Locates the installed distribution that this program runs from. */
+public final class InstallLocation {
+    private InstallLocation() {}
 
     /** Returns the directory of the jars. Without the launcher, that is any directory. */
     public static File lib() {

@@ -14,10 +14,10 @@ import java.util.Map;
  * Sets the properties of this JVM for trust, proxies and host names.
  *
  * <p>{@code JAVA_TOOL_OPTIONS} and its relatives may be meant for a command under a lock or for a server. Then the
- * launcher hides them from this JVM. But they also say how Java reaches the network on this host. Only that part is
+ * launcher hides them from this JVM. But they also specify how Java reaches the network on this host. Only that part is
  * applied here. It may contain passwords, so it cannot be on the command line.
  */
-public final class NetworkSettings {
+public final class JvmNetworkProperties {
     private static final List<String> PREFIXES = List.of(
             "aws.",
             "com.redhat.fips",
@@ -47,7 +47,7 @@ public final class NetworkSettings {
     /** The JDK keeps addresses for 30 s and failures for 10 s. A lock would end before a server's move is noticed. */
     private static final String CACHE_SECONDS = "1";
 
-    private NetworkSettings() {}
+    private JvmNetworkProperties() {}
 
     /** Sets the properties. Call it before anything uses the network. */
     public static void apply() {
@@ -60,7 +60,7 @@ public final class NetworkSettings {
         System.getProperties().putIfAbsent("sun.net.inetaddr.ttl", CACHE_SECONDS);
         System.getProperties().putIfAbsent("sun.net.inetaddr.negative.ttl", CACHE_SECONDS);
         // Security.setProperty would search all jars for a logger, which slows the start.
-        File overrides = new File(Distribution.lib(), "java.security");
+        File overrides = new File(InstallLocation.lib(), "java.security");
         if (overrides.isAbsolute() && overrides.isFile()) {
             System.getProperties().putIfAbsent("java.security.properties", overrides.getPath());
         }

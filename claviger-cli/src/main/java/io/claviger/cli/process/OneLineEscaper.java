@@ -1,11 +1,11 @@
 package io.claviger.cli.process;
 
-/** Prepares text from outside for a quotation in a message. */
-public final class OneLine {
+/** Prepares external text for a quotation in a message. */
+public final class OneLineEscaper {
     /** The longest quotation, in characters. */
     private static final int MAX_QUOTED = 200;
 
-    private OneLine() {}
+    private OneLineEscaper() {}
 
     /** Returns the text with its control characters escaped and its length limited. */
     public static String of(String text) {

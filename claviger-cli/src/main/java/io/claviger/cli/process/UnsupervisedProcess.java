@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A command that this JVM runs itself, on a system without the means for a {@link Supervisor}. The command gets only
+ * A command that this JVM runs itself, on a system without the means for a {@link SupervisorConnection}. The command gets only
  * the standard streams, and the limits and the signal mask of the JVM.
  */
-final class ChildProcess implements CommandProcess {
+final class UnsupervisedProcess implements CommandProcess {
     /**
      * Kills the command if this JVM dies: the script reads the id of the command, and then waits for the end of its input. On
      * Linux, it finds the descendants by their mark.
@@ -40,14 +40,14 @@ final class ChildProcess implements CommandProcess {
     private final Process guard;
     private volatile boolean signalled;
 
-    private ChildProcess(Process process, Process guard) {
+    private UnsupervisedProcess(Process process, Process guard) {
         this.process = process;
         this.guard = guard;
     }
 
-    static ChildProcess start(LockedCommand.Plan plan, Map<String, String> environment, String mark)
+    static UnsupervisedProcess start(LockedCommand.LaunchSpec spec, Map<String, String> environment, String mark)
             throws CannotRunException {
-        ProcessBuilder builder = new ProcessBuilder(plan.words()).inheritIO();
+        ProcessBuilder builder = new ProcessBuilder(spec.words()).inheritIO();
         // Variables that stay as they are keep their bytes, also if Java cannot decode them.
         Map<String, String> inherited = builder.environment();
         inherited.keySet().removeIf(name -> !environment.containsKey(name));
@@ -57,18 +57,18 @@ final class ChildProcess implements CommandProcess {
             }
         });
         try {
-            ChildProcess child = startGuarded(builder, mark);
+            UnsupervisedProcess child = startGuarded(builder, mark);
             USER_SIGNALS.forEach(name -> Signals.handle(name, () -> child.send(name)));
             // Without its guard, the command counts as ended by that signal. The tool then stops all of its processes.
             var unused = CompletableFuture.anyOf(child.process.onExit(), child.guard.onExit())
-                    .thenAccept(ended -> plan.onEnd().accept(((Process) ended).exitValue()));
+                    .thenAccept(ended -> spec.onEnd().accept(((Process) ended).exitValue()));
             return child;
         } catch (IOException e) {
-            throw CannotRunException.of(plan.words().get(0), e);
+            throw CannotRunException.of(spec.words().get(0), e);
         }
     }
 
-    private static ChildProcess startGuarded(ProcessBuilder command, String mark) throws IOException {
+    private static UnsupervisedProcess startGuarded(ProcessBuilder command, String mark) throws IOException {
         List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, "lock-guard", mark));
         if (new File(SETSID).canExecute()) {
             words.add(0, SETSID);
@@ -78,8 +78,8 @@ final class ChildProcess implements CommandProcess {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            ChildProcess child = new ChildProcess(command.start(), guard);
-            child.tellGuard();
+            UnsupervisedProcess child = new UnsupervisedProcess(command.start(), guard);
+            child.notifyGuard();
             return child;
         } catch (IOException e) {
             guard.destroyForcibly();
@@ -87,7 +87,7 @@ final class ChildProcess implements CommandProcess {
         }
     }
 
-    private void tellGuard() {
+    private void notifyGuard() {
         try {
             OutputStream input = guard.getOutputStream();
             input.write((process.pid() + "\n").getBytes(StandardCharsets.US_ASCII));
@@ -108,7 +108,7 @@ final class ChildProcess implements CommandProcess {
     }
 
     @Override
-    public void passOn(Signals.Kind kind) {
+    public void forwardSignal(Signals.Kind kind) {
         signalled = true;
         if (kind != Signals.Kind.INT || !Signals.terminalInterruptsCommand()) {
             send(kind.name());

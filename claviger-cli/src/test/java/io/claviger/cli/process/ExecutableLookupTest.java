@@ -1,9 +1,9 @@
 package io.claviger.cli.process;
 
-import static io.claviger.cli.process.CommandLookup.DIRECTORY;
-import static io.claviger.cli.process.CommandLookup.FOUND;
-import static io.claviger.cli.process.CommandLookup.NOT_EXECUTABLE;
-import static io.claviger.cli.process.CommandLookup.NOT_FOUND;
+import static io.claviger.cli.process.ExecutableLookup.DIRECTORY;
+import static io.claviger.cli.process.ExecutableLookup.FOUND;
+import static io.claviger.cli.process.ExecutableLookup.NOT_EXECUTABLE;
+import static io.claviger.cli.process.ExecutableLookup.NOT_FOUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class CommandLookupTest {
+class ExecutableLookupTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path root;
@@ -33,10 +33,10 @@ class CommandLookupTest {
         assertThat(root.resolve("c/prog").toFile().setExecutable(true)).isTrue();
     }
 
-    private CommandLookup search(String name, String... places) {
+    private ExecutableLookup search(String name, String... places) {
         String path = String.join(
                 ":", java.util.Arrays.stream(places).map(p -> root + "/" + p).toList());
-        return CommandLookup.find(name, Optional.of(path));
+        return ExecutableLookup.find(name, Optional.of(path));
     }
 
     @ParameterizedTest
@@ -46,7 +46,7 @@ class CommandLookupTest {
         "'#!/usr/bin/perl -w', FOUND",
         "'echo no interpreter', FOUND"
     })
-    void windowsLineEndsAreFoundWhereTheyHideTheInterpreter(String firstLine, CommandLookup result) throws IOException {
+    void windowsLineEndsAreFoundWhereTheyHideTheInterpreter(String firstLine, ExecutableLookup result) throws IOException {
         Files.writeString(root.resolve("c/prog"), firstLine + "\r\nexit\r\n");
         assertThat(search("prog", "c")).isEqualTo(result);
         Files.writeString(root.resolve("c/prog"), firstLine + "\nexit\r\n");
@@ -68,13 +68,13 @@ class CommandLookupTest {
 
     @Test
     void nameWithASlashIsAPath() {
-        assertThat(CommandLookup.find(root + "/c/prog", Optional.of(""))).isEqualTo(FOUND);
-        assertThat(CommandLookup.find(root + "/b/prog", Optional.of(root + "/c")))
+        assertThat(ExecutableLookup.find(root + "/c/prog", Optional.of(""))).isEqualTo(FOUND);
+        assertThat(ExecutableLookup.find(root + "/b/prog", Optional.of(root + "/c")))
                 .isEqualTo(NOT_EXECUTABLE);
-        assertThat(CommandLookup.find(root.toString(), Optional.of(""))).isEqualTo(DIRECTORY);
-        assertThat(CommandLookup.find("./no-such-program", Optional.of(root + "/c")))
+        assertThat(ExecutableLookup.find(root.toString(), Optional.of(""))).isEqualTo(DIRECTORY);
+        assertThat(ExecutableLookup.find("./no-such-program", Optional.of(root + "/c")))
                 .isEqualTo(NOT_FOUND);
-        assertThat(CommandLookup.find(root + "/c/prog/below", Optional.of(""))).isEqualTo(NOT_FOUND);
+        assertThat(ExecutableLookup.find(root + "/c/prog/below", Optional.of(""))).isEqualTo(NOT_FOUND);
     }
 
     @Test
@@ -84,6 +84,6 @@ class CommandLookupTest {
 
     @Test
     void withoutPathTheUsualPlacesAreSearched() {
-        assertThat(CommandLookup.find("sh", Optional.empty())).isEqualTo(FOUND);
+        assertThat(ExecutableLookup.find("sh", Optional.empty())).isEqualTo(FOUND);
     }
 }

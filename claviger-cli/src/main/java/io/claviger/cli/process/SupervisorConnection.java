@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *                       start the command, unless /proc/uptime has reached the deadline
  *   done                this JVM may end; processes of the command continue
  * From the supervisor
- *   signal NAME         it got HUP, INT or TERM, and has passed it on if the command runs
+ *   signal NAME         it got HUP, INT or TERM, and has forwarded it if the command runs
  *   process PID         the process of the command exists, and is about to run the program
  *   running             it runs the program
  *   failed ERRNO TEXT   the system refused the program
@@ -37,21 +37,21 @@ import org.jspecify.annotations.Nullable;
  *   ended STATUS CAUSE  the command has ended; the cause is own or signal
  * </pre>
  */
-public final class Supervisor {
+public final class SupervisorConnection {
     /** The launcher names the descriptors of the pipes in this property, with commas: input, output, watchdog. */
     private static final String PROPERTY = "claviger.supervisor";
 
     private static final String DESCRIPTORS = "/proc/self/fd/";
     private static final int BUFFER_BYTES = 256;
 
-    private static @Nullable Supervisor current;
+    private static @Nullable SupervisorConnection current;
 
     /** Receives the messages about the command, in the thread of the connection. */
-    interface Listener {
+    interface MessageListener {
         void receive(List<String> message);
 
         /** The supervisor was killed. */
-        void gone();
+        void onSupervisorKilled();
     }
 
     private final List<String> arguments;
@@ -64,10 +64,10 @@ public final class Supervisor {
     private volatile Consumer<Signals.Kind> signals =
             kind -> Runtime.getRuntime().halt(kind.status());
 
-    private @Nullable Listener listener;
-    private boolean gone;
+    private @Nullable MessageListener listener;
+    private boolean disconnected;
 
-    private Supervisor(List<String> arguments, FileChannel in, OutputStream out, OutputStream watchdog) {
+    private SupervisorConnection(List<String> arguments, FileChannel in, OutputStream out, OutputStream watchdog) {
         this.arguments = arguments;
         this.in = in;
         this.out = out;
@@ -82,7 +82,7 @@ public final class Supervisor {
         }
         String[] descriptors = pipes.split(",", -1);
         try {
-            Supervisor supervisor = new Supervisor(
+            SupervisorConnection supervisor = new SupervisorConnection(
                     List.of(arguments),
                     new FileInputStream(DESCRIPTORS + descriptors[0]).getChannel(),
                     new FileOutputStream(DESCRIPTORS + descriptors[1]),
@@ -96,7 +96,7 @@ public final class Supervisor {
         }
     }
 
-    static Optional<Supervisor> current() {
+    static Optional<SupervisorConnection> current() {
         return Optional.ofNullable(current);
     }
 
@@ -114,10 +114,10 @@ public final class Supervisor {
         signals = handler;
     }
 
-    synchronized void listen(Listener listener) {
+    synchronized void listen(MessageListener listener) {
         this.listener = listener;
-        if (gone) {
-            listener.gone();
+        if (disconnected) {
+            listener.onSupervisorKilled();
         }
     }
 
@@ -125,7 +125,7 @@ public final class Supervisor {
         write(out, lines);
     }
 
-    void tellWatchdog(String line) {
+    void sendToWatchdog(String line) {
         write(watchdog, line);
     }
 
@@ -170,11 +170,11 @@ public final class Supervisor {
     }
 
     private synchronized void ended() {
-        gone = true;
+        disconnected = true;
         if (listener == null) {
             signals.accept(Signals.Kind.TERM);
         } else {
-            listener.gone();
+            listener.onSupervisorKilled();
         }
     }
 }
