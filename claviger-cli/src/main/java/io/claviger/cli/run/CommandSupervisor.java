@@ -25,17 +25,17 @@ final class CommandSupervisor {
     /** Time after the first KILL until the supervisor gives up on processes that still run. */
     private static final Duration KILL_LIMIT = Duration.ofSeconds(5);
 
-    private static final Duration LOOK_EVERY = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     private final LockedCommand command;
     private final String names;
-    private final ValidityWatch validity;
+    private final LeaseDeadlineTracker validity;
     private final Duration grace;
     private final long startNanos = System.nanoTime();
-    private final Consumer<String> say;
-    private final BlockingQueue<HolderEvent> events;
+    private final Consumer<String> reporter;
+    private final BlockingQueue<RunLoopEvent> events;
 
-    /** Whether a lock is lost, or cannot be renewed in time. The user has been told. */
+    /** Whether a lock is lost, or cannot be renewed in time. The user has been notified. */
     private boolean lost;
 
     private Optional<Duration> atMost;
@@ -53,17 +53,17 @@ final class CommandSupervisor {
     CommandSupervisor(
             LockedCommand command,
             String names,
-            ValidityWatch validity,
+            LeaseDeadlineTracker validity,
             Duration grace,
             Optional<Duration> atMost,
-            Consumer<String> say,
-            BlockingQueue<HolderEvent> events) {
+            Consumer<String> reporter,
+            BlockingQueue<RunLoopEvent> events) {
         this.command = command;
         this.names = names;
         this.validity = validity;
         this.grace = grace;
         this.atMost = atMost;
-        this.say = say;
+        this.reporter = reporter;
         this.events = events;
     }
 
@@ -85,10 +85,10 @@ final class CommandSupervisor {
     private int handleEvents() throws InterruptedException {
         while (true) {
             // In this order, the deadline is at least as late as the one that the pause was calculated for.
-            Duration pause = validity.untilNextLook();
+            Duration pause = validity.untilNextCheck();
             command.killAfter(validity::untilEnd);
-            HolderEvent event = events.poll(Math.min(pause.toNanos(), nanosUntilLimit()), TimeUnit.NANOSECONDS);
-            if (event instanceof HolderEvent.CommandEnded end) {
+            RunLoopEvent event = events.poll(Math.min(pause.toNanos(), nanosUntilLimit()), TimeUnit.NANOSECONDS);
+            if (event instanceof RunLoopEvent.CommandEnded end) {
                 return ended(end.status());
             }
             handle(event);
@@ -99,7 +99,7 @@ final class CommandSupervisor {
             if (nanosUntilLimit() <= 0) {
                 if (command.isAlive()) {
                     timedOut = true;
-                    say.accept("the command still runs after --at-most " + Durations.format(atMost.orElseThrow())
+                    reporter.accept("the command still runs after --at-most " + Durations.format(atMost.orElseThrow())
                             + ". Stopping it");
                     return stop(ExitCodes.TIMED_OUT);
                 }
@@ -116,7 +116,7 @@ final class CommandSupervisor {
 
     /**
      * Returns whether the command was stopped because a lock was lost, or could not be renewed in time. The user has
-     * been told.
+     * been notified.
      */
     boolean isLost() {
         return lost;
@@ -127,10 +127,10 @@ final class CommandSupervisor {
         return firstSignal;
     }
 
-    private void handle(@Nullable HolderEvent event) {
-        if (event instanceof HolderEvent.Lost loss) {
+    private void handle(@Nullable RunLoopEvent event) {
+        if (event instanceof RunLoopEvent.LockLost loss) {
             validity.lost(loss);
-        } else if (event instanceof HolderEvent.Signalled signal) {
+        } else if (event instanceof RunLoopEvent.SignalReceived signal) {
             firstSignal = firstSignal.or(() -> Optional.of(signal.signal()));
             command.forwardSignal(signal.signal());
         }
@@ -138,10 +138,10 @@ final class CommandSupervisor {
 
     private void checkValidity() {
         boolean timeToStop = command.hasExpired() || validity.untilStop().compareTo(Duration.ZERO) <= 0;
-        Optional<HolderEvent.Lost> loss = validity.loss();
+        Optional<RunLoopEvent.LockLost> loss = validity.loss();
         if (!lost && (timeToStop || loss.isPresent())) {
             lost = true;
-            say.accept(loss.map(Holder::lost)
+            reporter.accept(loss.map(LockAcquirer::lost)
                             .orElse(names + " could not be renewed in time"
                                     + validity.renewalFailure()
                                             .map(why -> ": " + TerminalText.of(why))
@@ -160,7 +160,7 @@ final class CommandSupervisor {
 
     /** Stops the processes of the command, and waits until none of them runs. */
     private int stop(int status) throws InterruptedException {
-        ProcessTerminator stopper = new ProcessTerminator(grace, KILL_LIMIT, say);
+        ProcessTerminator terminator = new ProcessTerminator(grace, KILL_LIMIT, reporter);
         boolean stoppable = true;
         while (true) {
             List<ProcessHandle> running = command.running();
@@ -169,19 +169,19 @@ final class CommandSupervisor {
             }
             command.killAfter(validity::untilEnd);
             Duration left = validity.untilKill();
-            boolean over = left.compareTo(Duration.ZERO) <= 0;
-            if (over) {
-                stopper.killNow();
+            boolean expired = left.compareTo(Duration.ZERO) <= 0;
+            if (expired) {
+                terminator.killNow();
             }
-            stoppable = stoppable && stopper.step(running);
+            stoppable = stoppable && terminator.step(running);
             if (!lost) {
-                stopper.resume();
+                terminator.resume();
             }
             // A time limit never frees the lock of a process that KILL has not ended, such as one of another user.
             if (!stoppable && (!timedOut || lost || firstSignal.isPresent())) {
                 break;
             }
-            Duration pause = over || left.compareTo(LOOK_EVERY) > 0 ? LOOK_EVERY : left;
+            Duration pause = expired || left.compareTo(POLL_INTERVAL) > 0 ? POLL_INTERVAL : left;
             handle(events.poll(pause.toNanos(), TimeUnit.NANOSECONDS));
             checkValidity();
         }

@@ -42,7 +42,7 @@ final class CronSchedule {
     private static final int MAX_LENGTH = 1_000;
     private static final int SUNDAY = 7;
 
-    private enum Field {
+    private enum ScheduleField {
         MINUTE("minute", CronFieldName.MINUTE, 0, 59),
         HOUR("hour", CronFieldName.HOUR, 0, 23),
         DAY("day of the month", CronFieldName.DAY_OF_MONTH, 1, 31),
@@ -54,7 +54,7 @@ final class CronSchedule {
         private final int first;
         private final int last;
 
-        Field(String words, CronFieldName kind, int first, int last) {
+        ScheduleField(String words, CronFieldName kind, int first, int last) {
             this.words = words;
             this.kind = kind;
             this.first = first;
@@ -125,18 +125,18 @@ final class CronSchedule {
 
     private CronSchedule(String text, String[] fields, boolean stepIsStar) {
         this.text = text;
-        BitSet minutes = Field.MINUTE.parse(fields[0]);
-        Field.HOUR.parse(fields[1]).stream()
+        BitSet minutes = ScheduleField.MINUTE.parse(fields[0]);
+        ScheduleField.HOUR.parse(fields[1]).stream()
                 .forEach(hour -> minutes.stream().forEach(minute -> minutesOfDay.set(60 * hour + minute)));
-        days = Field.DAY.parse(fields[2]);
-        months = Field.MONTH.parse(fields[3]);
+        days = ScheduleField.DAY.parse(fields[2]);
+        months = ScheduleField.MONTH.parse(fields[3]);
         // The parser reads "sun" as 7, also at the start of a range. At its end, 0 means 7.
-        weekdays = Field.WEEKDAY.parse(fields[4]
+        weekdays = ScheduleField.WEEKDAY.parse(fields[4]
                 .replace("sun-sun", "0")
                 .replaceAll("\\bsun(?=[-/])", "0")
                 .replaceAll("(?<=[1-6a-z])-0\\b", "-7"));
         weekdays.set(SUNDAY, weekdays.get(0) || weekdays.get(SUNDAY));
-        // Cron looks only at the first character, so a step after a star counts as a star.
+        // Cron checks only the first character, so a step after a star counts as a star.
         needsBothDays = Stream.of(fields[2], fields[4])
                 .anyMatch(field -> stepIsStar ? field.startsWith("*") : field.matches("\\*(/1)?"));
     }
@@ -190,7 +190,7 @@ final class CronSchedule {
         if (fields[0].contains("tz=")) {
             throw new IllegalArgumentException("begins with a time zone. Set the variable TZ instead");
         }
-        if (fields.length != Field.values().length) {
+        if (fields.length != ScheduleField.values().length) {
             throw new IllegalArgumentException("has " + fields.length + " fields. Expected five, as in " + EXAMPLE
                     + ": minute, hour, day of the month, month and day of the week");
         }
@@ -200,7 +200,7 @@ final class CronSchedule {
     }
 
     /** Returns this schedule as Kubernetes and croniter read it, if that differs: a day with a step is no star there. */
-    Optional<CronSchedule> otherReading() {
+    Optional<CronSchedule> otherInterpretation() {
         return Optional.of(new CronSchedule(text, text.split(" ", -1), false))
                 .filter(other -> other.needsBothDays != needsBothDays);
     }

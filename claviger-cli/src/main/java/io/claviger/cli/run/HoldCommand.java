@@ -52,39 +52,39 @@ public final class HoldCommand extends CliCommand {
     @Override
     protected int run() throws InterruptedException {
         LockSelection selection = LockSelection.of(List.of(lock), locking);
-        ItemList.checkVariable(locking, context.environment());
+        PoolItemParser.checkVariable(locking, context.environment());
         ConnectionSettings connection = new ConnectionSettings(
-                options, name(), locking.more.sessionTtl, locking.more.lease, Optional.of(Duration.ZERO));
-        try (Holder holder = new Holder(selection, connection, context, this::printError)) {
-            MultiLease leases = holder.acquire(MultiLease::isValid);
-            holder.use(leases);
+                options, name(), locking.advanced.sessionTtl, locking.advanced.lease, Optional.of(Duration.ZERO));
+        try (LockAcquirer acquirer = new LockAcquirer(selection, connection, context, this::printError)) {
+            MultiLease leases = acquirer.acquire(MultiLease::isValid);
+            acquirer.use(leases);
             Lease lease = leases.leases().get(0);
             out().println("held " + TerminalText.of(lease.name())
-                    + (JobEnvironment.hasToken(lease)
+                    + (LockEnvVariables.hasToken(lease)
                             ? " token " + lease.token().value()
                             : "")
                     + (lease instanceof PoolLease pooled ? " item " + TerminalText.of(pooled.item()) : ""));
             out().flush();
             if (untilEof) {
-                reportEndOfInput(holder);
+                reportEndOfInput(acquirer);
             }
-            return hold(leases, holder);
-        } catch (EndedException e) {
+            return hold(leases, acquirer);
+        } catch (EarlyExitException e) {
             return e.status();
         }
     }
 
-    private int hold(MultiLease leases, Holder holder) throws InterruptedException {
-        HolderEvent event = holder.events().take();
-        if (event instanceof HolderEvent.Lost loss) {
-            printError(Holder.lost(loss));
-            holder.giveBackLost(leases);
+    private int hold(MultiLease leases, LockAcquirer acquirer) throws InterruptedException {
+        RunLoopEvent event = acquirer.events().take();
+        if (event instanceof RunLoopEvent.LockLost loss) {
+            printError(LockAcquirer.lost(loss));
+            acquirer.releaseLost(leases);
             return ExitCodes.LOST;
         }
-        return holder.release(leases, "the hold") ? 0 : ExitCodes.LOST;
+        return acquirer.release(leases, "the hold") ? 0 : ExitCodes.LOST;
     }
 
-    private static void reportEndOfInput(Holder holder) {
+    private static void reportEndOfInput(LockAcquirer acquirer) {
         Thread reader = new Thread(
                 () -> {
                     try {
@@ -92,7 +92,7 @@ public final class HoldCommand extends CliCommand {
                     } catch (IOException e) {
                         // Standard input that cannot be read counts as ended.
                     }
-                    holder.events().add(new HolderEvent.InputEnded());
+                    acquirer.events().add(new RunLoopEvent.InputEnded());
                 },
                 "input");
         reader.setDaemon(true);

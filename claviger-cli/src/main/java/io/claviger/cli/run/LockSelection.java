@@ -17,28 +17,28 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The locks that a command asks for, read from all sources and checked.
+ * The locks that a command requests, read from all sources and checked.
  *
  * @param names in the order of the command line, without duplicates
  * @param waitLimit the longest wait; zero = a single try; empty = no limit
  * @param skips whether a taken lock ends the command silently, with status 0
  */
 public record LockSelection(
-        List<String> names, Optional<Duration> waitLimit, boolean skips, Kind kind, LockOptions options) {
+        List<String> names, Optional<Duration> waitLimit, boolean skips, LockKind kind, LockOptions options) {
     /** The kind of the locks. */
-    private sealed interface Kind {}
+    private sealed interface LockKind {}
 
-    private record Mutex() implements Kind {}
+    private record Mutex() implements LockKind {}
 
-    private record Semaphore(int permits, int capacity) implements Kind {}
+    private record Semaphore(int permits, int capacity) implements LockKind {}
 
-    private record Reader() implements Kind {}
+    private record ReadLock() implements LockKind {}
 
-    private record Writer() implements Kind {}
+    private record WriteLock() implements LockKind {}
 
-    private record Pooled(List<String> items) implements Kind {}
+    private record PoolItemLock(List<String> items) implements LockKind {}
 
-    private record OneTime(StartedJob job) implements Kind {}
+    private record RunOnceLock(JobInvocation job) implements LockKind {}
 
     /**
      * Checks the names and the options.
@@ -64,24 +64,24 @@ public record LockSelection(
     }
 
     /** Returns this selection as the lock of a run-once job. An extra run is never skipped. */
-    LockSelection forJob(StartedJob job, boolean hasWaitOption) {
-        boolean again = job.plan().again();
+    LockSelection forJob(JobInvocation job, boolean hasWaitOption) {
+        boolean isExtraRun = job.plan().isExtraRun();
         Optional<Duration> shorter = Stream.concat(
-                        waitLimit.filter(limit -> hasWaitOption || !again).stream(), job.plan().waitLimit().stream())
+                        waitLimit.filter(limit -> hasWaitOption || !isExtraRun).stream(), job.plan().waitLimit().stream())
                 .min(Comparator.naturalOrder());
-        return new LockSelection(names, shorter, skips && !again, new OneTime(job), options);
+        return new LockSelection(names, shorter, skips && !isExtraRun, new RunOnceLock(job), options);
     }
 
     /** Returns whether the wait ends because the next run of a job is due. */
     boolean waitsUntilNextRun() {
-        return kind instanceof OneTime once
+        return kind instanceof RunOnceLock once
                 && waitLimit.isPresent()
                 && waitLimit.equals(once.job().plan().waitLimit());
     }
 
     /** Returns the run-once job that the lock is for. */
-    Optional<StartedJob> job() {
-        return kind instanceof OneTime once ? Optional.of(once.job()) : Optional.empty();
+    Optional<JobInvocation> job() {
+        return kind instanceof RunOnceLock once ? Optional.of(once.job()) : Optional.empty();
     }
 
     /** Returns all the locks, combined into one. */
@@ -89,13 +89,13 @@ public record LockSelection(
         Function<String, DistributedLock> lock;
         if (kind instanceof Semaphore semaphore) {
             lock = name -> client.semaphore(name, semaphore.capacity(), options).permits(semaphore.permits());
-        } else if (kind instanceof Reader) {
+        } else if (kind instanceof ReadLock) {
             lock = name -> client.readWriteLock(name, options).readLock();
-        } else if (kind instanceof Writer) {
+        } else if (kind instanceof WriteLock) {
             lock = name -> client.readWriteLock(name, options).writeLock();
-        } else if (kind instanceof Pooled pool) {
+        } else if (kind instanceof PoolItemLock pool) {
             lock = name -> client.pool(name, pool.items(), options).asLock();
-        } else if (kind instanceof OneTime once) {
+        } else if (kind instanceof RunOnceLock once) {
             lock = name -> once.job().plan().of(client).withOptions(options).lock();
         } else {
             lock = name -> client.lock(name, options);
@@ -113,7 +113,7 @@ public record LockSelection(
         return names.stream().map(name -> "'" + TerminalText.of(name) + "'").collect(Collectors.joining(", "));
     }
 
-    private static Optional<Duration> waitLimit(LockingOptions.Waiting options) {
+    private static Optional<Duration> waitLimit(LockingOptions.WaitOptions options) {
         if (options.noWait && options.limit.isPresent()) {
             throw new BadOptionException("--wait", "cannot be combined with --no-wait, which gives up at once");
         }
@@ -121,19 +121,19 @@ public record LockSelection(
         return triesOnce ? Optional.of(Duration.ZERO) : options.limit;
     }
 
-    private static Kind pool(String items, List<String> names, LockingOptions options) {
+    private static LockKind pool(String items, List<String> names, LockingOptions options) {
         String first = options.kindOption().orElseThrow();
-        if (!first.equals(ItemList.OPTION)) {
+        if (!first.equals(PoolItemParser.OPTION)) {
             throw new BadOptionException(
-                    ItemList.OPTION, "cannot be combined with " + first + ": each holder of a pool has one item");
+                    PoolItemParser.OPTION, "cannot be combined with " + first + ": each holder of a pool has one item");
         }
-        return new Pooled(ItemList.parse(items, names, options.literal));
+        return new PoolItemLock(PoolItemParser.parse(items, names, options.literal));
     }
 
-    private static Kind kind(LockingOptions options) {
+    private static LockKind kind(LockingOptions options) {
         boolean shared = options.kind.shared;
         Optional<Integer> capacity = options.kind.capacity;
-        Optional<Integer> permits = options.more.permits;
+        Optional<Integer> permits = options.advanced.permits;
         if (shared && options.kind.exclusive) {
             throw new BadOptionException(
                     "--shared", "cannot be combined with --exclusive: a holder is a reader or the writer");
@@ -145,7 +145,7 @@ public record LockSelection(
                         "cannot be combined with " + (shared ? "--shared" : "--exclusive")
                                 + ": a name is a semaphore or a reader-writer lock, never both");
             }
-            return shared ? new Reader() : new Writer();
+            return shared ? new ReadLock() : new WriteLock();
         }
         if (capacity.isEmpty()) {
             if (permits.isPresent()) {
@@ -164,7 +164,7 @@ public record LockSelection(
     }
 
     private static LockOptions options(LockingOptions options) {
-        LockOptions lock = options.more.lease.map(LockSelection::lease).orElse(LockOptions.DEFAULT);
+        LockOptions lock = options.advanced.lease.map(LockSelection::lease).orElse(LockOptions.DEFAULT);
         if (options.waiting.atLeast.isPresent()) {
             Duration minimum = options.waiting.atLeast.get();
             if (minimum.isZero()) {
@@ -172,9 +172,9 @@ public record LockSelection(
             }
             lock = lock.withAtLeast(minimum);
         }
-        if (options.more.actor.isPresent()) {
+        if (options.advanced.actor.isPresent()) {
             try {
-                lock = lock.withActor(options.more.actor.get());
+                lock = lock.withActor(options.advanced.actor.get());
             } catch (IllegalArgumentException e) {
                 throw new BadOptionException("--actor", "is invalid: " + e.getMessage());
             }

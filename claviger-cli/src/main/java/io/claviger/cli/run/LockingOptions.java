@@ -11,38 +11,38 @@ import java.util.Optional;
 /** The options for taking and holding locks, in the groups of the help. {@link LockSelection} checks them. */
 final class LockingOptions {
     @OptionGroup
-    final Waiting waiting;
+    final WaitOptions waiting;
 
     @OptionGroup
-    final Kind kind = new Kind();
+    final LockKindOptions kind = new LockKindOptions();
 
     @OptionGroup
-    final More more = new More();
+    final AdvancedOptions advanced = new AdvancedOptions();
 
     @OptionGroup
     final LiteralNameOption literal = new LiteralNameOption();
 
     LockingOptions() {
-        this(new Waiting());
+        this(new WaitOptions());
     }
 
-    LockingOptions(Waiting waiting) {
+    LockingOptions(WaitOptions waiting) {
         this.waiting = waiting;
     }
 
-    /** Returns the first option that asks for another kind than a plain lock. That of a pool comes last. */
+    /** Returns the first option that selects another kind than a plain lock. That of a pool comes last. */
     Optional<String> kindOption() {
-        if (kind.capacity.isPresent() || more.permits.isPresent()) {
+        if (kind.capacity.isPresent() || advanced.permits.isPresent()) {
             return Optional.of(kind.capacity.isPresent() ? "--capacity" : "--permits");
         }
         if (kind.shared || kind.exclusive) {
             return Optional.of(kind.shared ? "--shared" : "--exclusive");
         }
-        return kind.items.map(items -> ItemList.OPTION);
+        return kind.items.map(items -> PoolItemParser.OPTION);
     }
 
     @HelpHeading("Waiting")
-    static class Waiting {
+    static class WaitOptions {
         @Option(name = "--wait", label = "30s", description = "give up after this time (exit status 123)")
         Optional<Duration> limit = Optional.empty();
 
@@ -65,7 +65,7 @@ final class LockingOptions {
 
     /** Only {@code run} can skip. The caller of {@code hold} would go on as if it had the lock. */
     @HelpHeading("Waiting")
-    static final class WaitingOrSkipping extends Waiting {
+    static final class WaitOrSkipOptions extends WaitOptions {
         @Option(
                 name = "--skip",
                 description = "if the lock is taken, end silently with status 0: at once, or after --wait")
@@ -78,7 +78,7 @@ final class LockingOptions {
     }
 
     @HelpHeading("Kind of lock")
-    static final class Kind {
+    static final class LockKindOptions {
         @Option(name = "--capacity", label = "10", description = "a semaphore: up to 10 holders")
         Optional<Integer> capacity = Optional.empty();
 
@@ -88,12 +88,12 @@ final class LockingOptions {
         @Option(name = "--exclusive", description = "a reader-writer lock: hold it as the writer")
         boolean exclusive;
 
-        @Option(name = ItemList.OPTION, label = "a,b", description = "a pool: each holder gets one of these items")
+        @Option(name = PoolItemParser.OPTION, label = "a,b", description = "a pool: each holder gets one of these items")
         Optional<String> items = Optional.empty();
     }
 
     @HelpHeading(CommandHelp.MORE)
-    static final class More {
+    static final class AdvancedOptions {
         @Option(name = "--permits", label = "3", description = "take 3 of the permits of a semaphore (default 1)")
         Optional<Integer> permits = Optional.empty();
 

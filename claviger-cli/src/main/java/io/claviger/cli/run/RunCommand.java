@@ -65,10 +65,10 @@ public final class RunCommand extends CliCommand {
     private static final String SEPARATOR = "--";
 
     @OptionGroup
-    private final LockingOptions locking = new LockingOptions(new LockingOptions.WaitingOrSkipping());
+    private final LockingOptions locking = new LockingOptions(new LockingOptions.WaitOrSkipOptions());
 
     @OptionGroup
-    private final OnceOptions once = new OnceOptions();
+    private final RunOnceOptions once = new RunOnceOptions();
 
     @OptionGroup
     private final ConnectionOptions options = new ConnectionOptions();
@@ -90,8 +90,8 @@ public final class RunCommand extends CliCommand {
     protected int run() throws InterruptedException {
         List<String> command = command();
         List<String> names = names(command);
-        Optional<StartedJob> job = once.plan(names, locking, context.environment(), this::printError)
-                .map(plan -> new StartedJob(
+        Optional<JobInvocation> job = once.plan(names, locking, context.environment(), this::printError)
+                .map(plan -> new JobInvocation(
                         plan, locking.waiting.isLimited() || options.hasConnectTimeout(), this::printError));
         try {
             return run(command, names, job);
@@ -110,47 +110,47 @@ public final class RunCommand extends CliCommand {
             job.filter(started -> e.isCausedByCommand())
                     .ifPresent(started -> recordFailure(started, String.valueOf(e.getMessage()), e.status()));
             return e.status();
-        } catch (EndedException e) {
+        } catch (EarlyExitException e) {
             return e.status();
         }
     }
 
-    private int run(List<String> command, List<String> names, Optional<StartedJob> job)
-            throws InterruptedException, CannotRunException, EndedException {
+    private int run(List<String> command, List<String> names, Optional<JobInvocation> job)
+            throws InterruptedException, CannotRunException, EarlyExitException {
         if (atMost.filter(Duration::isZero).isPresent()) {
             throw new BadOptionException(
                     "--at-most", "0 is too short. Leave it out to let the command run without a limit");
         }
-        ItemList.checkVariable(locking, context.environment());
+        PoolItemParser.checkVariable(locking, context.environment());
         LockSelection locks = LockSelection.of(names, locking);
         LockSelection selection = job.map(started -> locks.forJob(started, locking.waiting.isLimited()))
                 .orElse(locks);
         ConnectionSettings connection = connection(command.get(0));
-        try (Holder holder = new Holder(selection, connection, context, this::printError)) {
+        try (LockAcquirer acquirer = new LockAcquirer(selection, connection, context, this::printError)) {
             LockedCommand.require(
                     command.get(0), Optional.ofNullable(context.environment().get("PATH")));
             // Without the option, the command inherits the variable, if it is set.
             Optional<String> url = Optional.of(connection.backend().url())
                     .filter(given -> spec.commandLine().getParseResult().hasMatchedOption("--url"));
-            Attempts attempts = job.<Attempts>map(started -> new RecordedAttempts(started, holder, url, this::printError))
-                    .orElse(Attempts.UNCOUNTED);
-            Holder.Check lasts = granted -> new ValidityWatch(granted, grace).leavesTime();
-            MultiLease leases = holder.acquire(granted -> lasts.isEnough(granted) && attempts.begin(granted, lasts));
-            Optional<String> urlOfJob =
+            AttemptTracker attempts = job.<AttemptTracker>map(started -> new RunOnceAttemptTracker(started, acquirer, url, this::printError))
+                    .orElse(AttemptTracker.UNCOUNTED);
+            LockAcquirer.LeaseCheck leaseCheck = granted -> new LeaseDeadlineTracker(granted, grace).leavesTime();
+            MultiLease leases = acquirer.acquire(granted -> leaseCheck.isEnough(granted) && attempts.begin(granted, leaseCheck));
+            Optional<String> jobUrl =
                     connection.backend().urlWithPasswordFile(options).or(() -> url);
-            return runHolding(leases, holder, selection, attempts, command, urlOfJob);
+            return runHolding(leases, acquirer, selection, attempts, command, jobUrl);
         }
     }
 
-    /** Tells the check that a job could not start. The exit status stays that of the failure. */
-    private void recordFailure(StartedJob job, String why, int status) {
+    /** Records for {@code once check} that a job could not start. The exit status stays that of the failure. */
+    private void recordFailure(JobInvocation job, String why, int status) {
         try {
             LockSelection.checkNames(List.of(job.plan().name()), locking);
             try (LockClient client = context.clientFactory().open(ConnectionSettings.of(options, name()))) {
                 job.failed(client, why, status);
             }
         } catch (BadOptionException | IllegalArgumentException | UnsupportedOperationException unusable) {
-            // The name or the backend is wrong itself, so there is no place for a record.
+            // The name or the backend is wrong itself, so no record can be stored.
         } catch (ClavigerException failed) {
             printError("WARNING: the check does not know this failure: "
                     + TerminalText.of(String.valueOf(failed.getMessage())));
@@ -159,8 +159,8 @@ public final class RunCommand extends CliCommand {
 
     /** @param command the program to run; other users see it as the holder of the lock */
     private ConnectionSettings connection(String command) {
-        Optional<Duration> lease = locking.more.lease;
-        Optional<Duration> ttl = locking.more.sessionTtl;
+        Optional<Duration> lease = locking.advanced.lease;
+        Optional<Duration> ttl = locking.advanced.sessionTtl;
         ConnectionSettings connection = new ConnectionSettings(
                 options,
                 name() + " " + command.substring(command.lastIndexOf('/') + 1),
@@ -184,35 +184,35 @@ public final class RunCommand extends CliCommand {
     /** Runs the command under the locks and returns the exit status. */
     private int runHolding(
             MultiLease leases,
-            Holder holder,
+            LockAcquirer acquirer,
             LockSelection selection,
-            Attempts attempts,
+            AttemptTracker attempts,
             List<String> command,
             Optional<String> url)
             throws InterruptedException, CannotRunException {
-        Optional<Signals.Kind> signal = holder.pendingSignal();
+        Optional<Signals.Kind> signal = acquirer.pendingSignal();
         if (signal.isPresent()) {
             attempts.notStarted();
             return signal.get().status();
         }
-        // Before the start, because a lease that is lost meanwhile no longer tells its end.
-        ValidityWatch validity = new ValidityWatch(leases, grace);
-        Optional<HolderEvent.Lost> loss = validity.loss();
+        // Before the start, because a lease that is lost meanwhile no longer reports its end.
+        LeaseDeadlineTracker validity = new LeaseDeadlineTracker(leases, grace);
+        Optional<RunLoopEvent.LockLost> loss = validity.loss();
         if (loss.isPresent()) {
-            printError(Holder.lost(loss.get()) + " before the command started");
+            printError(LockAcquirer.lost(loss.get()) + " before the command started");
             attempts.notStarted();
             return ExitCodes.LOST;
         }
         LockedCommand.LaunchSpec plan = new LockedCommand.LaunchSpec(
                 command,
                 environment -> {
-                    JobEnvironment.describe(leases, selection.names(), environment);
+                    LockEnvVariables.describe(leases, selection.names(), environment);
                     attempts.describe(environment);
                     url.ifPresent(given -> environment.put("CLAVIGER_URL", given));
                 },
                 grace,
                 validity::untilEnd,
-                status -> holder.events().add(new HolderEvent.CommandEnded(status)));
+                status -> acquirer.events().add(new RunLoopEvent.CommandEnded(status)));
         LockedCommand started;
         try {
             started = LockedCommand.start(plan);
@@ -220,23 +220,23 @@ public final class RunCommand extends CliCommand {
             attempts.notStarted();
             throw refused;
         }
-        holder.use(leases);
+        acquirer.use(leases);
         CommandSupervisor supervisor = new CommandSupervisor(
-                started, selection.quoted(), validity, grace, atMost, this::printError, holder.events());
+                started, selection.quoted(), validity, grace, atMost, this::printError, acquirer.events());
         int status = supervisor.await();
         if (supervisor.isLost()) {
-            holder.giveBackLost(leases);
+            acquirer.releaseLost(leases);
             return ExitCodes.LOST;
         }
         boolean heldToTheEnd = !leases.validity().isZero();
-        int result = attempts.ended(status, supervisor.firstSignal().or(holder::pendingSignal));
+        int result = attempts.ended(status, supervisor.firstSignal().or(acquirer::pendingSignal));
         if (heldToTheEnd && leases.validity().isZero()) {
             // The loss came while the result was being recorded, so the command was not affected.
-            holder.giveBackLost(leases);
+            acquirer.releaseLost(leases);
             return result;
         }
-        holder.report(leases, status);
-        return holder.release(leases, "the command") ? result : ExitCodes.LOST;
+        acquirer.report(leases, status);
+        return acquirer.release(leases, "the command") ? result : ExitCodes.LOST;
     }
 
     /** Returns the words after the first {@code --}. */
@@ -263,7 +263,7 @@ public final class RunCommand extends CliCommand {
         int count = words.size() - command.size();
         if (count < 1) {
             throw new BadOptionException(once.missingName()
-                    .or(() -> locking.kind.items.map(ItemList::missingName))
+                    .or(() -> locking.kind.items.map(PoolItemParser::missingName))
                     .orElse("no lock. Write its name before '--': claviger run NAME -- COMMAND"));
         }
         return words.subList(0, count);

@@ -28,68 +28,71 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Records the attempt of a run-once job, and tells the user why it does not run or is not recorded. Not thread-safe. */
-final class RecordedAttempts implements Attempts {
-    /** After this time, the user is told that the success is not recorded yet. */
+/**
+ * Records the attempt of a run-once job, and reports to the user why it does not run or is not recorded. Not
+ * thread-safe.
+ */
+final class RunOnceAttemptTracker implements AttemptTracker {
+    /** After this time, the user is warned that the success is not recorded yet. */
     private static final Duration SILENT_WAIT = Duration.ofSeconds(2);
 
     /** How long a write may still take after a signal or the loss of the lock. */
     private static final Duration LAST_WAIT = Duration.ofSeconds(3);
 
-    private static final long LOOK_EVERY_MILLIS = 50;
+    private static final long POLL_INTERVAL_MILLIS = 50;
 
-    private final StartedJob start;
-    private final OncePlan plan;
-    private final Holder holder;
+    private final JobInvocation start;
+    private final RunOncePlan plan;
+    private final LockAcquirer acquirer;
     private final Optional<String> url;
-    private final Consumer<String> say;
+    private final Consumer<String> reporter;
     private @Nullable Attempt attempt;
 
     /** @param url the value of {@code --url}, if it was on the command line */
-    RecordedAttempts(StartedJob start, Holder holder, Optional<String> url, Consumer<String> say) {
+    RunOnceAttemptTracker(JobInvocation start, LockAcquirer acquirer, Optional<String> url, Consumer<String> reporter) {
         this.start = start;
         this.plan = start.plan();
-        this.holder = holder;
+        this.acquirer = acquirer;
         this.url = url;
-        this.say = say;
+        this.reporter = reporter;
     }
 
     @Override
-    public boolean begin(MultiLease leases, Holder.Check lasts) throws EndedException, InterruptedException {
+    public boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck) throws EarlyExitException, InterruptedException {
         Lease lease = leases.leases().get(0);
-        CompletableFuture<Once.Turn> turn = start.job().begin(lease);
-        Optional<Throwable> failure = await(turn, lease);
+        CompletableFuture<Once.Turn> begun = start.job().begin(lease);
+        Optional<Throwable> failure = await(begun, lease);
         if (failure.isPresent()) {
-            endUnlessPassing(failure.get());
+            exitUnlessTransient(failure.get());
             return false;
         }
-        if (turn.join() instanceof Once.Done done) {
+        if (begun.join() instanceof Once.Done done) {
             start.foundSuccess(done.run(), Optional.of(lease));
-            throw new EndedException(0);
+            throw new EarlyExitException(0);
         }
-        attempt = (Attempt) turn.join();
-        if (lasts.isEnough(leases)) {
+        attempt = (Attempt) begun.join();
+        if (leaseCheck.isEnough(leases)) {
             return true;
         }
-        // If this fails, the next request takes the attempt back.
+        // If this fails, the next request withdraws the attempt.
         await(attempt().notStarted(), lease);
         return false;
     }
 
-    private void endUnlessPassing(Throwable failure) throws EndedException {
+    private void exitUnlessTransient(Throwable failure) throws EarlyExitException {
         if (failure instanceof AttemptsExhaustedException exhausted) {
-            say.accept(exhausted(exhausted.run()));
-            throw new EndedException(ExitCodes.NO_ATTEMPT_LEFT);
+            reporter.accept(exhausted(exhausted.run()));
+            throw new EarlyExitException(ExitCodes.NO_ATTEMPT_LEFT);
         }
-        Optional<Signals.Kind> signal = holder.pendingSignal();
+        Optional<Signals.Kind> signal = acquirer.pendingSignal();
         if (signal.isPresent()) {
-            throw new EndedException(signal.get().status());
+            throw new EarlyExitException(signal.get().status());
         }
-        if (!holder.outlasts(failure)
+        if (!acquirer.retriesAfter(failure)
                 && !isLoss(failure)
                 && !(failure instanceof IndeterminateException || failure instanceof TimeoutException)) {
-            say.accept("the command was not started, because its attempt could not be recorded: " + reason(failure));
-            throw new EndedException(
+            reporter.accept("the command was not started, because its attempt could not be recorded: " + reason(failure));
+            throw new EarlyExitException(
                     failure instanceof RejectedException refusal ? ExitCodes.of(refusal) : ExitCodes.NO_SERVER);
         }
     }
@@ -103,7 +106,7 @@ final class RecordedAttempts implements Attempts {
     @Override
     public void notStarted() throws InterruptedException {
         await(attempt().notStarted(), attempt().lease())
-                .ifPresent(failure -> say.accept("WARNING: the command was not started, but attempt "
+                .ifPresent(failure -> reporter.accept("WARNING: the command was not started, but attempt "
                         + attempt().number() + " may count: " + reason(failure)));
     }
 
@@ -114,7 +117,7 @@ final class RecordedAttempts implements Attempts {
         }
         if (signal.isPresent()) {
             // Many programs end with 0 after they have cleaned up, although their work is not done.
-            say.accept("the command ended with status 0 after the signal " + signal.get() + ". Attempt "
+            reporter.accept("the command ended with status 0 after the signal " + signal.get() + ". Attempt "
                     + attempt().number() + " counts as failed");
             return failed(signal.get().status());
         }
@@ -123,7 +126,7 @@ final class RecordedAttempts implements Attempts {
 
     private int failed(int status) throws InterruptedException {
         await(attempt().exited(status), attempt().lease())
-                .ifPresent(failure -> say.accept("WARNING: the failure was not recorded: " + reason(failure)));
+                .ifPresent(failure -> reporter.accept("WARNING: the failure was not recorded: " + reason(failure)));
         return status;
     }
 
@@ -131,18 +134,18 @@ final class RecordedAttempts implements Attempts {
         CompletableFuture<Void> write = attempt().exited(0);
         boolean slow = !isDoneWithin(write, SILENT_WAIT.toMillis());
         if (slow) {
-            say.accept("the command has succeeded, but that is not recorded yet. Retrying for up to "
+            reporter.accept("the command has succeeded, but that is not recorded yet. Retrying for up to "
                     + Durations.format(Attempt.RECORDING_TIME)
-                    + (holder.isOnTable() ? "" : ". Check: claviger status"));
+                    + (acquirer.isOnTable() ? "" : ". Check: claviger status"));
         }
         Optional<Throwable> failure = await(write, attempt().lease());
         if (failure.isEmpty()) {
             if (slow) {
-                say.accept("the success is recorded");
+                reporter.accept("the success is recorded");
             }
             return 0;
         }
-        say.accept("the command has succeeded, but that could not be recorded, so " + job() + " may run again: "
+        reporter.accept("the command has succeeded, but that could not be recorded, so " + job() + " may run again: "
                 + reason(failure.get()));
         return ExitCodes.NOT_RECORDED;
     }
@@ -153,8 +156,8 @@ final class RecordedAttempts implements Attempts {
      * @return its failure, or a {@link TimeoutException} if it is still under way
      */
     private Optional<Throwable> await(CompletableFuture<?> request, Lease lease) throws InterruptedException {
-        while (holder.pendingSignal().isEmpty() && lease.isValid() && !isDoneWithin(request, LOOK_EVERY_MILLIS)) {
-            // A signal stays in the queue, for the holder.
+        while (acquirer.pendingSignal().isEmpty() && lease.isValid() && !isDoneWithin(request, POLL_INTERVAL_MILLIS)) {
+            // A signal stays in the queue, for the LockAcquirer.
         }
         try {
             request.get(LAST_WAIT.toNanos(), TimeUnit.NANOSECONDS);
@@ -162,7 +165,7 @@ final class RecordedAttempts implements Attempts {
         } catch (ExecutionException failed) {
             return Optional.of(Objects.requireNonNullElse(failed.getCause(), failed));
         } catch (TimeoutException late) {
-            return Optional.of(new TimeoutException(holder.pendingSignal()
+            return Optional.of(new TimeoutException(acquirer.pendingSignal()
                     .map(signal -> "the signal " + signal + " ended the wait")
                     .orElse("the lock was lost")));
         }

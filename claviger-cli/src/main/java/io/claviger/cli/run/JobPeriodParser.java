@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Reads the value of {@code --once-per}, and finds the occurrence that the start of the command belongs to. */
-final class PeriodOption {
+final class JobPeriodParser {
     static final String NAME = "--once-per";
 
     /** The words that users type for a period. */
@@ -31,7 +31,7 @@ final class PeriodOption {
             "hour", "hour", "hourly", "hour", "day", "day", "daily", "day", "week", "week", "weekly", "week", "month",
             "month", "monthly", "month");
 
-    private PeriodOption() {}
+    private JobPeriodParser() {}
 
     /** Returns whether a text is meant as a schedule, even a wrong one. */
     private static boolean isSchedule(String text) {
@@ -51,28 +51,28 @@ final class PeriodOption {
     /**
      * Returns the current occurrence.
      *
-     * @param say prints a warning
+     * @param reporter prints a warning
      * @throws BadOptionException if the value or the time zone is wrong
      */
-    static OncePlan.Period current(
-            String text, Optional<Duration> tolerance, Map<String, String> environment, Consumer<String> say) {
+    static RunOncePlan.Period current(
+            String text, Optional<Duration> tolerance, Map<String, String> environment, Consumer<String> reporter) {
         if (!isSchedule(text)) {
-            OncePlan.Period period = ofCalendar(period(text), environment, say);
-            return new OncePlan.Period(
+            RunOncePlan.Period period = ofCalendar(period(text), environment, reporter);
+            return new RunOncePlan.Period(
                     tolerance.map(period.occurrence()::withTolerance).orElse(period.occurrence()), period.start());
         }
         try {
-            return ofSchedules(CronSchedule.parseList(text), tolerance, environment, say);
+            return ofSchedules(CronSchedule.parseList(text), tolerance, environment, reporter);
         } catch (IllegalArgumentException | UnsupportedOperationException wrong) {
             throw new BadOptionException(NAME, StrayCharacters.quoted(text) + " " + wrong.getMessage());
         }
     }
 
-    private static OncePlan.Period ofSchedules(
+    private static RunOncePlan.Period ofSchedules(
             List<CronSchedule> schedules,
             Optional<Duration> tolerance,
             Map<String, String> environment,
-            Consumer<String> say) {
+            Consumer<String> reporter) {
         ZonedDateTime now = now(environment);
         missingZone(now, environment).ifPresent(zone -> {
             throw new BadOptionException("TZ names the time zone " + zone
@@ -83,46 +83,46 @@ final class PeriodOption {
         Occurrence current =
                 CronSchedule.allIn(schedules, zone.name(), zone::offsetAt).at(start, tolerance);
         List<CronSchedule> others = schedules.stream()
-                .map(schedule -> schedule.otherReading().orElse(schedule))
+                .map(schedule -> schedule.otherInterpretation().orElse(schedule))
                 .toList();
         if (!others.equals(schedules)
                 && !CronSchedule.allIn(others, "", zone::offsetAt)
                         .at(start, tolerance)
                         .key()
                         .equals(current.key())) {
-            say.accept(
+            reporter.accept(
                     "WARNING: this start counts for " + current.key() + ": as in cron, both day fields"
                             + " must match if one begins with *. If your scheduler needs only one, write a range such as 1-31/2 for */2");
         }
-        checkCronZone(now, environment, say);
-        return new OncePlan.Period(current, start);
+        checkCronZone(now, environment, reporter);
+        return new RunOncePlan.Period(current, start);
     }
 
-    /** Only some versions of cron obey {@code CRON_TZ}, and all pass it on. So it cannot replace {@code TZ}. */
-    private static void checkCronZone(ZonedDateTime now, Map<String, String> environment, Consumer<String> say) {
+    /** Only some versions of cron obey {@code CRON_TZ}, and all propagate it. So it cannot replace {@code TZ}. */
+    private static void checkCronZone(ZonedDateTime now, Map<String, String> environment, Consumer<String> reporter) {
         String zone = environment.getOrDefault("CRON_TZ", "");
-        Map<String, String> ofCron = new HashMap<>(environment);
-        ofCron.put("TZ", zone);
-        if (!zone.isEmpty() && !now(ofCron).getOffset().equals(now.getOffset())) {
-            say.accept("WARNING: --once-per does not use CRON_TZ, which is " + LockFormatter.quoted(zone)
+        Map<String, String> cronEnvironment = new HashMap<>(environment);
+        cronEnvironment.put("TZ", zone);
+        if (!zone.isEmpty() && !now(cronEnvironment).getOffset().equals(now.getOffset())) {
+            reporter.accept("WARNING: --once-per does not use CRON_TZ, which is " + LockFormatter.quoted(zone)
                     + ", so runs may be skipped. Set TZ to the same zone, or remove CRON_TZ if your cron ignores it");
         }
     }
 
-    private static OncePlan.Period ofCalendar(
-            CalendarPeriod unit, Map<String, String> environment, Consumer<String> say) {
+    private static RunOncePlan.Period ofCalendar(
+            CalendarPeriod unit, Map<String, String> environment, Consumer<String> reporter) {
         if (unit == CalendarPeriod.HOUR) {
             Instant now = Instant.now();
-            return new OncePlan.Period(Occurrence.of(unit, now.atZone(ZoneOffset.UTC)), now);
+            return new RunOncePlan.Period(Occurrence.of(unit, now.atZone(ZoneOffset.UTC)), now);
         }
         ZonedDateTime now = now(environment);
         Optional<String> missing = missingZone(now, environment);
-        missing.ifPresent(zone -> say.accept("WARNING: this host has no time zone " + zone
+        missing.ifPresent(zone -> reporter.accept("WARNING: this host has no time zone " + zone
                 + ", so --once-per uses UTC. Correct TZ, or install tzdata"));
         HostTimeZone zone = new HostTimeZone(environment);
         Occurrence period = Occurrence.of(unit, now);
         UnaryOperator<Instant> inZone = time -> sameLocalTime(time.atZone(now.getZone()), zone::offsetAt);
-        return new OncePlan.Period(
+        return new RunOncePlan.Period(
                 new Occurrence(
                         period.key(),
                         period.schedule(),

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Reads the items of a pool from the value of {@code --one-of}. */
-final class ItemList {
+final class PoolItemParser {
     static final String OPTION = "--one-of";
     static final String VARIABLE = "CLAVIGER_ONE_OF";
 
-    private ItemList() {}
+    private PoolItemParser() {}
 
     /** Explains a missing name. The shell may have dropped an empty list. */
     static String missingName(String items) {
@@ -32,7 +32,7 @@ final class ItemList {
      * Returns the items, without the blanks around them.
      *
      * @param names the names on the command line
-     * @throws BadOptionException if the list is invalid, or was probably not meant so
+     * @throws BadOptionException if the list is invalid, or is probably a mistake
      */
     static List<String> parse(String text, List<String> names, LiteralNameOption literal) {
         if (names.size() > 1) {

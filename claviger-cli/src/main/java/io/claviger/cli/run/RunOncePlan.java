@@ -11,9 +11,9 @@ import java.util.Optional;
  * A run-once job with the key that it had at the start of the command.
  *
  * @param period the source of the key; empty if the user has chosen the key
- * @param again whether this is an extra run
+ * @param isExtraRun whether this is an extra run
  */
-record OncePlan(String name, String key, Optional<Period> period, int attempts, boolean again) {
+record RunOncePlan(String name, String key, Optional<Period> period, int attempts, boolean isExtraRun) {
     /** The occurrence that the start of the command belongs to, and that start by the host's clock. */
     record Period(Occurrence occurrence, Instant start) {}
 
@@ -31,6 +31,6 @@ record OncePlan(String name, String key, Optional<Period> period, int attempts, 
         Once job = period.map(current -> Once.recurring(client, name, clock -> current.occurrence()))
                 .orElseGet(() -> client.once(name, key))
                 .withAttempts(attempts);
-        return again ? job.again() : job;
+        return isExtraRun ? job.again() : job;
     }
 }

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The options that make a command a run-once job, and their rules. */
-@HelpHeading(OnceOptions.HEADING)
-final class OnceOptions {
+@HelpHeading(RunOnceOptions.HEADING)
+final class RunOnceOptions {
     /** The variables of these options. */
     static final List<String> VARIABLES =
             List.of("CLAVIGER_ONCE", "CLAVIGER_ONCE_PER", "CLAVIGER_ATTEMPTS", "CLAVIGER_TOLERANCE");
@@ -28,7 +28,7 @@ final class OnceOptions {
 
     private static final String TOLERANCE = "--tolerance";
     private static final String ONCE = "--once";
-    private static final String ONCE_PER = PeriodOption.NAME;
+    private static final String ONCE_PER = JobPeriodParser.NAME;
 
     @Option(name = ONCE, label = "KEY", description = "run unless it has succeeded with this key")
     private Optional<String> key = Optional.empty();
@@ -47,12 +47,12 @@ final class OnceOptions {
     private Optional<Duration> tolerance = Optional.empty();
 
     @OptionGroup
-    private final Extra extra = new Extra();
+    private final ExtraRunOption extra = new ExtraRunOption();
 
     /** A forgotten variable would repeat the job on every host. */
     @CommandLineOnly
     @HelpHeading(HEADING)
-    static final class Extra {
+    static final class ExtraRunOption {
         @Option(name = "--again", description = "run it once more. In a crontab, it would run on every host")
         boolean again;
     }
@@ -68,12 +68,12 @@ final class OnceOptions {
     /**
      * Checks the options, and takes the key of a period from the calendar.
      *
-     * @param say prints a warning
+     * @param reporter prints a warning
      * @return empty if the command is no run-once job
      * @throws BadOptionException if a value is invalid, or contradicts another option
      */
-    Optional<OncePlan> plan(
-            List<String> names, LockingOptions locking, Map<String, String> environment, Consumer<String> say) {
+    Optional<RunOncePlan> plan(
+            List<String> names, LockingOptions locking, Map<String, String> environment, Consumer<String> reporter) {
         tolerance.ifPresent(this::checkTolerance);
         if (key.isEmpty() && period.isEmpty()) {
             checkUnused(environment);
@@ -89,7 +89,7 @@ final class OnceOptions {
             throw new BadOptionException(
                     option, "cannot be combined with " + kind.get() + ": a run-once job needs a plain lock");
         }
-        period.ifPresent(text -> PeriodOption.checkQuoted(text, names));
+        period.ifPresent(text -> JobPeriodParser.checkQuoted(text, names));
         if (names.size() > 1) {
             throw new BadOptionException(
                     option,
@@ -98,10 +98,10 @@ final class OnceOptions {
         }
         key.ifPresent(text -> checkKey(text, locking.literal));
         key.filter(text -> text.matches("([-\\d*,/]+ +){3}\\S+ +\\S+|@[a-z]+ly") && text.matches(".*[*@].*"))
-                .ifPresent(text -> say.accept("WARNING: with the key " + LockFormatter.quoted(text)
+                .ifPresent(text -> reporter.accept("WARNING: with the key " + LockFormatter.quoted(text)
                         + ", the job runs once, and never again. For a schedule, write --once-per"));
-        Optional<OncePlan.Period> current = period.map(word -> PeriodOption.current(word, tolerance, environment, say));
-        OncePlan plan = new OncePlan(
+        Optional<RunOncePlan.Period> current = period.map(word -> JobPeriodParser.current(word, tolerance, environment, reporter));
+        RunOncePlan plan = new RunOncePlan(
                 names.get(0),
                 current.map(now -> now.occurrence().key()).orElseGet(key::orElseThrow),
                 current,
@@ -153,7 +153,7 @@ final class OnceOptions {
             throw new BadOptionException("the locale cannot represent the key " + shown + ". Set LC_ALL=C.UTF-8");
         }
         literal.check(text);
-        String meant = PeriodOption.WORDS.get(text.toLowerCase(Locale.ROOT).replaceFirst("^per[ -]", ""));
+        String meant = JobPeriodParser.WORDS.get(text.toLowerCase(Locale.ROOT).replaceFirst("^per[ -]", ""));
         if (meant != null) {
             literal.refuse(ONCE, shown + " would run the job once, and never again. Write --once-per " + meant);
         }

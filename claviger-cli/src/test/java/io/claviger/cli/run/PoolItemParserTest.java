@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ItemListTest {
+class PoolItemParserTest {
     @ParameterizedTest
     @ValueSource(strings = {"$GPUS", "${GPUS}", "$(GPUS)", "gpu0,$SPARE"})
     void anUnreplacedVariableIsRefused(String text) {
@@ -36,6 +36,6 @@ class ItemListTest {
     }
 
     private static List<String> parse(String text) {
-        return ItemList.parse(text, List.of("gpus"), new LiteralNameOption());
+        return PoolItemParser.parse(text, List.of("gpus"), new LiteralNameOption());
     }
 }

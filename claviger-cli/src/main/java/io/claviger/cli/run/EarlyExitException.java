@@ -1,12 +1,12 @@
 package io.claviger.cli.run;
 
-/** Ends a command early, with an exit status. The user has already been told the reason. */
-final class EndedException extends Exception {
+/** Ends a command early, with an exit status. The reason has already been printed. */
+final class EarlyExitException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final int status;
 
-    EndedException(int status) {
+    EarlyExitException(int status) {
         super("ends with " + status, null, false, false);
         this.status = status;
     }

@@ -16,41 +16,41 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** This start of a run-once job. It tells the check about itself, and the user why it does nothing.
+/** One invocation of a run-once job. It records itself for {@code once check}, and reports to the user why the command does not run.
  * Several threads may use it, one after the other. */
-final class StartedJob {
-    private record Connected(Once job, JobStart start) {}
+final class JobInvocation {
+    private record ConnectedJob(Once job, JobStart start) {}
 
-    private final OncePlan plan;
+    private final RunOncePlan plan;
     private final Optional<Outage> outage;
-    private final Consumer<String> say;
+    private final Consumer<String> reporter;
     private final long startNanos = System.nanoTime();
-    private volatile @Nullable Connected connected;
+    private volatile @Nullable ConnectedJob connected;
 
-    /** @param hasOwnLimit whether an option says how long the command may take to get its lock */
-    StartedJob(OncePlan plan, boolean hasOwnLimit, Consumer<String> say) {
+    /** @param hasOwnLimit whether an option specifies how long the command may take to get its lock */
+    JobInvocation(RunOncePlan plan, boolean hasOwnLimit, Consumer<String> reporter) {
         this.plan = plan;
         this.outage = plan.period()
                 .filter(period -> !hasOwnLimit)
                 .map(period -> new Outage(Optional.of(
                         Duration.between(period.start(), period.occurrence().next()))));
-        this.say = say;
+        this.reporter = reporter;
     }
 
-    OncePlan plan() {
+    RunOncePlan plan() {
         return plan;
     }
 
     /** Makes the job known, without waiting for that. Call it before each request for the lock, with the same client. */
     void begin(LockClient client) {
-        Connected known = Objects.requireNonNullElseGet(connected, () -> on(client));
+        ConnectedJob known = Objects.requireNonNullElseGet(connected, () -> on(client));
         connected = known;
         known.start().begun();
     }
 
-    private Connected on(LockClient client) {
+    private ConnectedJob on(LockClient client) {
         Once job = plan.of(client).withLog(this::log);
-        return new Connected(
+        return new ConnectedJob(
                 job,
                 plan.period().map(period -> JobStart.of(job, period.start())).orElseGet(() -> JobStart.of(job)));
     }
@@ -58,7 +58,7 @@ final class StartedJob {
     /** Prints only warnings, because cron mails all output. */
     private void log(System.Logger.Level level, String text) {
         if (level == System.Logger.Level.WARNING) {
-            say.accept("WARNING: " + TerminalText.of(text));
+            reporter.accept("WARNING: " + TerminalText.of(text));
         }
     }
 
@@ -72,12 +72,12 @@ final class StartedJob {
     }
 
     /** Returns whether this start keeps trying in an outage: it is periodic, and has neither a limit nor a terminal. */
-    boolean outlastsOutages() {
+    boolean retriesInOutage() {
         return outage.isPresent() && !Terminal.isInteractive();
     }
 
-    /** Returns the pause before the next try in an outage; empty if it has lasted too long. */
-    Optional<Duration> pauseInOutage() {
+    /** Returns the backoff before the next retry in an outage; empty if it has lasted too long. */
+    Optional<Duration> outageBackoff() {
         return outage.flatMap(rules -> rules.pause(Duration.ofNanos(System.nanoTime() - startNanos)));
     }
 
@@ -100,16 +100,16 @@ final class StartedJob {
         }
     }
 
-    /** Says why the command does not run: at a terminal, or far from the schedule. Only the latter is counted. */
+    /** Reports why the command does not run: at a terminal, or far from the schedule. Only the latter is counted. */
     void foundSuccess(JobRun success, Optional<Lease> lease) {
-        boolean byHand = Terminal.isInteractive();
+        boolean isManual = Terminal.isInteractive();
         boolean offSchedule = start().isOffSchedule(success);
-        if (byHand || offSchedule) {
-            say.accept("not started: " + TerminalText.of(start().whyIdle(success))
+        if (isManual || offSchedule) {
+            reporter.accept("not started: " + TerminalText.of(start().whyIdle(success))
                     + ". To run it once more, add --again"
-                    + (byHand ? "" : ". If a scheduler has started it, give --once-per the same schedule and zone"));
+                    + (isManual ? "" : ". If a scheduler has started it, give --once-per the same schedule and zone"));
         }
-        if (offSchedule && !byHand) {
+        if (offSchedule && !isManual) {
             lease.ifPresent(held -> UserCallbacks.join(start().idled(held)));
         }
     }

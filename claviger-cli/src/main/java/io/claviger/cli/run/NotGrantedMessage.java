@@ -19,24 +19,24 @@ import java.util.concurrent.TimeoutException;
  * Writes the message about locks that were not granted within the limit. It names the taken lock, its holder, and how
  * long the lock has been held.
  */
-final class NotGranted {
+final class NotGrantedMessage {
     /** Limit for finding the holder. The information is not worth a longer wait. */
-    private static final Duration LOOK_LIMIT = Duration.ofSeconds(5);
+    private static final Duration LOOKUP_LIMIT = Duration.ofSeconds(5);
 
-    private NotGranted() {}
+    private NotGrantedMessage() {}
 
     /**
-     * Returns the message. <b>Blocks</b> for 5 s at most to find the holder. Without an answer, the message names no
+     * Returns the message. <b>Blocks</b> for 5 s at most to find the holder. Without a response, the message names no
      * holder.
      *
      * @param client the client whose request was not granted
      */
-    static String line(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory opener, LockClient client) {
+    static String line(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory clientFactory, LockClient client) {
         Duration limit = selection.waitLimit().orElse(Duration.ZERO);
         String taken = selection.waitsUntilNextRun()
                 ? "still taken at its next scheduled time"
                 : limit.isZero() ? "taken" : "still taken after " + Durations.format(limit);
-        return holder(selection, connection, opener, client)
+        return holder(selection, connection, clientFactory, client)
                 .map(holder -> TerminalText.of(holder.name()) + " is " + taken + ": " + holder.words())
                 .orElseGet(() -> selection.names().size() == 1
                         ? TerminalText.of(selection.names().get(0)) + " is " + taken
@@ -44,30 +44,30 @@ final class NotGranted {
     }
 
     /** Returns the message for a user at a terminal while the request waits. <b>Blocks</b> for 5 s at most. */
-    static String waiting(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory opener, LockClient client) {
-        return holder(selection, connection, opener, client)
+    static String waiting(LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory clientFactory, LockClient client) {
+        return holder(selection, connection, clientFactory, client)
                 .map(holder -> TerminalText.of(holder.name()) + " is taken: " + holder.words() + ". Waiting")
                 .orElseGet(() -> "waiting for " + selection.quoted());
     }
 
     /** A taken lock, and the description of its holder. */
-    private record Taken(String name, String words) {}
+    private record TakenLock(String name, String words) {}
 
-    private static Optional<Taken> holder(
-            LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory opener, LockClient client) {
+    private static Optional<TakenLock> holder(
+            LockSelection selection, ConnectionSettings connection, ConnectionSettings.ClientFactory clientFactory, LockClient client) {
         // A semaphore with holders may still have free permits. So with several semaphores, the holders do not show
         // which of them is taken.
         List<String> names = selection.isPlain() || selection.names().size() == 1 ? selection.names() : List.of();
-        CompletableFuture<Optional<Taken>> look = CompletableFuture.supplyAsync(() -> names.stream()
-                .flatMap(name -> opener
+        CompletableFuture<Optional<TakenLock>> lookup = CompletableFuture.supplyAsync(() -> names.stream()
+                .flatMap(name -> clientFactory
                         .inspectLock(connection, name)
-                        .map(NotGranted::words)
-                        .orElseGet(() -> words(client.holdersAsync(name).join()))
-                        .map(words -> new Taken(name, words))
+                        .map(NotGrantedMessage::describeHolders)
+                        .orElseGet(() -> describeHolders(client.holdersAsync(name).join()))
+                        .map(words -> new TakenLock(name, words))
                         .stream())
                 .findFirst());
         try {
-            return look.get(LOOK_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+            return lookup.get(LOOKUP_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.empty();
@@ -77,8 +77,8 @@ final class NotGranted {
         }
     }
 
-    /** Describes the holders of a lock on a server. Only a server tells how long they have held it. */
-    private static Optional<String> words(Report report) {
+    /** Describes the holders of a lock on a server. Only a server reports how long they have held it. */
+    private static Optional<String> describeHolders(Report report) {
         List<Claim> holders = report.lock().holders();
         return holders.stream()
                 .findFirst()
@@ -89,7 +89,7 @@ final class NotGranted {
                                 + ", for " + LockFormatter.age(first.age()));
     }
 
-    private static Optional<String> words(List<io.claviger.Holder> holders) {
+    private static Optional<String> describeHolders(List<io.claviger.Holder> holders) {
         return holders.stream()
                 .findFirst()
                 .filter(first -> !first.label().isEmpty())

@@ -5,30 +5,32 @@ import io.claviger.cli.process.Signals;
 import java.util.Map;
 import java.util.Optional;
 
-/** Decides whether a command that has its lock runs, and notes how it ended. The defaults suit an ordinary command. */
-interface Attempts {
+/**
+ * Decides whether a command that has its lock runs, and records how it ended. The defaults suit an ordinary command.
+ */
+interface AttemptTracker {
     /** An ordinary command runs every time, and leaves no record. */
-    Attempts UNCOUNTED = new Attempts() {};
+    AttemptTracker UNCOUNTED = new AttemptTracker() {};
 
     /**
-     * Notes an attempt. <b>Blocks</b> until that is confirmed.
+     * Records an attempt. <b>Blocks</b> until that is confirmed.
      *
-     * @param lasts checks the leases again if time has passed
-     * @return false if the lock must be asked for again
-     * @throws EndedException if the command must not run
+     * @param leaseCheck checks the leases again if time has passed
+     * @return false if the lock must be requested again
+     * @throws EarlyExitException if the command must not run
      */
-    default boolean begin(MultiLease leases, Holder.Check lasts) throws EndedException, InterruptedException {
+    default boolean begin(MultiLease leases, LockAcquirer.LeaseCheck leaseCheck) throws EarlyExitException, InterruptedException {
         return true;
     }
 
     /** Adds the variables of the attempt to the command's environment. */
     default void describe(Map<String, String> environment) {}
 
-    /** Takes the attempt back, because the command has not started. */
+    /** Withdraws the attempt, because the command has not started. */
     default void notStarted() throws InterruptedException {}
 
     /**
-     * Notes the end of the command, while the lock is still held.
+     * Records the end of the command, while the lock is still held.
      *
      * @param signal the signal that has asked the command to stop
      * @return the exit status of {@code run}

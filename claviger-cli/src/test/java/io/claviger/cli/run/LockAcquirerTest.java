@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /** Tests locks that are held before a command uses them. */
-class HolderTest {
+class LockAcquirerTest {
     private final String uri = "local:" + UUID.randomUUID();
     private final LockClient others = LockClient.connect(uri);
     private final List<Consumer<Signals.Kind>> signals = new ArrayList<>();
@@ -36,7 +36,7 @@ class HolderTest {
         others.close();
     }
 
-    private Holder holder(String... options) {
+    private LockAcquirer holder(String... options) {
         CliContext context = new CliContext(
                 Map.of(), Path.of("/none"), connection -> LockClient.connect(uri), signals::add, System.in, System.out);
         LockingOptions locking = new LockingOptions();
@@ -45,7 +45,7 @@ class HolderTest {
         line.parseArgs(options);
         locking.waiting.atLeast = Optional.of(Duration.ofHours(1));
         ConnectionSettings connection = ConnectionSettings.of(new ConnectionOptions(), "claviger hold");
-        return new Holder(LockSelection.of(List.of("n"), locking), connection, context, said::add);
+        return new LockAcquirer(LockSelection.of(List.of("n"), locking), connection, context, said::add);
     }
 
     private boolean isFree() {
@@ -54,7 +54,7 @@ class HolderTest {
 
     @Test
     void S15_aLockThatWasNotUsedIsFreeAtOnce() throws Exception {
-        try (Holder holder = holder()) {
+        try (LockAcquirer holder = holder()) {
             assertThat(holder.acquire(MultiLease::isValid).isValid()).isTrue();
         }
         assertThat(isFree()).isTrue();
@@ -62,7 +62,7 @@ class HolderTest {
 
     @Test
     void S15_aLockThatWasUsedStaysTaken() throws Exception {
-        try (Holder holder = holder()) {
+        try (LockAcquirer holder = holder()) {
             holder.use(holder.acquire(MultiLease::isValid));
         }
         assertThat(isFree()).isFalse();
@@ -71,7 +71,7 @@ class HolderTest {
     @Test
     void aLockThatEndsTooSoonIsAskedForAgain_alsoWithoutWaiting() throws Exception {
         AtomicInteger checks = new AtomicInteger();
-        try (Holder holder = holder("--no-wait=true")) {
+        try (LockAcquirer holder = holder("--no-wait=true")) {
             MultiLease leases = holder.acquire(granted -> checks.incrementAndGet() == 2);
             assertThat(leases.isValid()).isTrue();
             assertThat(said).containsExactly("the server did not respond in time. Asking for 'n' again");
@@ -80,14 +80,14 @@ class HolderTest {
 
     @Test
     void aLockThatOthersHaveTakenMeanwhileIsNotGranted() throws Exception {
-        try (Holder holder = holder("--no-wait=true")) {
+        try (LockAcquirer holder = holder("--no-wait=true")) {
             assertThatThrownBy(() -> holder.acquire(granted -> {
                         granted.closeUnused();
                         assertThat(isFree()).isTrue();
                         return false;
                     }))
                     .isInstanceOfSatisfying(
-                            EndedException.class,
+                            EarlyExitException.class,
                             ended -> assertThat(ended.status()).isEqualTo(123));
             assertThat(said).hasSize(2).last().asString().startsWith("n is taken: ");
         }
@@ -95,13 +95,13 @@ class HolderTest {
 
     @Test
     void S15_aSignalBeforeTheLockIsAskedForAgainFreesIt() throws Exception {
-        try (Holder holder = holder()) {
+        try (LockAcquirer holder = holder()) {
             assertThatThrownBy(() -> holder.acquire(granted -> {
                         signals.forEach(listener -> listener.accept(Signals.Kind.TERM));
                         return false;
                     }))
                     .isInstanceOfSatisfying(
-                            EndedException.class,
+                            EarlyExitException.class,
                             ended -> assertThat(ended.status()).isEqualTo(143));
         }
         assertThat(isFree()).isTrue();

@@ -38,29 +38,29 @@ import org.jspecify.annotations.Nullable;
  * Takes and releases the locks for {@code run} and {@code hold}. Signals and losses of locks arrive in one queue. The
  * methods must be called by a single thread.
  */
-final class Holder implements AutoCloseable {
+final class LockAcquirer implements AutoCloseable {
     /** Limit for a withdrawal or a release. After it, the locks are left to the end of the session. */
-    private static final Duration GIVE_BACK_LIMIT = Duration.ofSeconds(5);
+    private static final Duration RELEASE_LIMIT = Duration.ofSeconds(5);
 
     /** The limit for a release on a table, which has no session. It may be slow, and waits for guarded writes. */
     private static final Duration TABLE_RELEASE_LIMIT = Duration.ofSeconds(30);
 
     private static final Duration PAUSE_RETRY = Duration.ofMillis(500);
 
-    /** After this time without a grant, a user at a terminal is told the holder of the lock. */
+    /** After this time without a grant, the holder of the lock is shown to a user at a terminal. */
     private static final Duration SILENT_WAIT = Duration.ofSeconds(1);
 
     /**
      * The number of requests before the command gives up. After a short stall, the second request succeeds. Repeated
-     * losses have a lasting cause.
+     * losses have a permanent cause.
      */
     private static final int MAX_REQUESTS = 3;
 
     private final LockSelection selection;
     private final ConnectionSettings connection;
     private final CliContext context;
-    private final Consumer<String> say;
-    private final BlockingQueue<HolderEvent> events = new LinkedBlockingQueue<>();
+    private final Consumer<String> reporter;
+    private final BlockingQueue<RunLoopEvent> events = new LinkedBlockingQueue<>();
     private volatile @Nullable LockClient client;
 
     /** Leases that were granted, but that nothing has used yet. */
@@ -72,18 +72,18 @@ final class Holder implements AutoCloseable {
     /** Whether that failure allows another request only in an outage. */
     private boolean unreachable;
 
-    /** @param say prints a line for the user */
-    Holder(LockSelection selection, ConnectionSettings connection, CliContext context, Consumer<String> say) {
+    /** @param reporter prints a line for the user */
+    LockAcquirer(LockSelection selection, ConnectionSettings connection, CliContext context, Consumer<String> reporter) {
         this.selection = selection;
         this.connection = connection;
         this.context = context;
-        this.say = say;
+        this.reporter = reporter;
     }
 
     /** Checks leases that were just granted. */
-    interface Check {
+    interface LeaseCheck {
         /** Returns whether the leases are valid for long enough. <b>May block</b> for a renewal. */
-        boolean isEnough(MultiLease leases) throws EndedException, InterruptedException;
+        boolean isEnough(MultiLease leases) throws EarlyExitException, InterruptedException;
     }
 
     /** Returns the client that has granted the locks. */
@@ -97,22 +97,22 @@ final class Holder implements AutoCloseable {
     }
 
     /** Returns the queue in which all events arrive. */
-    BlockingQueue<HolderEvent> events() {
+    BlockingQueue<RunLoopEvent> events() {
         return events;
     }
 
     /**
-     * Connects and takes all the locks. If a lease is lost meanwhile or ends too soon, releases all of them and asks
-     * again. The wait limit stays the same. This happens if the server or this host stood still for a while. A
-     * scheduled start also asks again during an outage.
+     * Connects and takes all the locks. If a lease is lost meanwhile or ends too soon, releases all of them and
+     * retries. The wait limit stays the same. This happens if the server or this host stood still for a while. A
+     * scheduled start also retries during an outage.
      *
      * <p><b>Blocks</b> until the locks are held. A signal withdraws the request.
      *
-     * @throws EndedException if the locks are not held; nothing is left behind
+     * @throws EarlyExitException if the locks are not held; nothing is left behind
      * @throws BadOptionException if an option turned out to be wrong
      */
-    MultiLease acquire(Check check) throws EndedException, InterruptedException {
-        context.signals().accept(kind -> events.add(new HolderEvent.Signalled(kind)));
+    MultiLease acquire(LeaseCheck check) throws EarlyExitException, InterruptedException {
+        context.signals().accept(kind -> events.add(new RunLoopEvent.SignalReceived(kind)));
         long start = System.nanoTime();
         int problems = 0;
         for (int requests = 1; ; requests++) {
@@ -121,49 +121,49 @@ final class Holder implements AutoCloseable {
             if (leases.isPresent() && check.isEnough(leases.get())) {
                 return leases.get();
             }
-            giveBackUnused();
-            if (outlastsOutages() && pauseInOutage()) {
+            releaseUnused();
+            if (retriesInOutage() && backOffInOutage()) {
                 continue;
             }
             String problem = isOnTable()
                     ? uncertain.map(TerminalText::of).orElse("the table did not respond in time")
                     : "the server did not respond in time";
             if (++problems == MAX_REQUESTS) {
-                say.accept(problem + ", " + MAX_REQUESTS + " times in a row. Giving up");
-                throw new EndedException(ExitCodes.LOST);
+                reporter.accept(problem + ", " + MAX_REQUESTS + " times in a row. Giving up");
+                throw new EarlyExitException(ExitCodes.LOST);
             }
-            say.accept(problem + ". Asking for " + selection.quoted() + " again");
+            reporter.accept(problem + ". Asking for " + selection.quoted() + " again");
         }
     }
 
-    private boolean outlastsOutages() {
-        return selection.job().filter(StartedJob::outlastsOutages).isPresent();
+    private boolean retriesInOutage() {
+        return selection.job().filter(JobInvocation::retriesInOutage).isPresent();
     }
 
-    /** Returns whether {@link #acquire} asks again after a failure of its check, because an outage may have caused it. */
-    boolean outlasts(Throwable failure) {
-        boolean outlasts = Outage.mayCause(failure) && outlastsOutages();
-        if (outlasts) {
+    /** Returns whether {@link #acquire} retries after a failure of its check, because an outage may have caused it. */
+    boolean retriesAfter(Throwable failure) {
+        boolean retries = Outage.mayCause(failure) && retriesInOutage();
+        if (retries) {
             uncertain = Optional.ofNullable(failure.getMessage());
             unreachable = failure instanceof UnavailableException;
         }
-        return outlasts;
+        return retries;
     }
 
     /** Returns false if the time for an outage has passed. It prints nothing before that, because cron mails all output. */
-    private boolean pauseInOutage() throws EndedException, InterruptedException {
-        Optional<Duration> pause = selection.job().flatMap(StartedJob::pauseInOutage);
+    private boolean backOffInOutage() throws EarlyExitException, InterruptedException {
+        Optional<Duration> pause = selection.job().flatMap(JobInvocation::outageBackoff);
         if (pause.isEmpty() && !unreachable) {
             return false;
         }
         if (pause.isEmpty()) {
-            say.accept("not started, because an outage has lasted for " + Durations.format(Outage.LIMIT)
+            reporter.accept("not started, because an outage has lasted for " + Durations.format(Outage.LIMIT)
                     + " or until the job's next time: "
                     + TerminalText.of(uncertain.orElse("no response came in time")));
-            throw new EndedException(ExitCodes.NO_SERVER);
+            throw new EarlyExitException(ExitCodes.NO_SERVER);
         }
-        if (events.poll(pause.get().toMillis(), TimeUnit.MILLISECONDS) instanceof HolderEvent.Signalled signalled) {
-            throw new EndedException(signalled.signal().status());
+        if (events.poll(pause.get().toMillis(), TimeUnit.MILLISECONDS) instanceof RunLoopEvent.SignalReceived signalled) {
+            throw new EarlyExitException(signalled.signal().status());
         }
         return true;
     }
@@ -172,72 +172,72 @@ final class Holder implements AutoCloseable {
      * Returns the leases. Returns empty if a lock was lost before all were held, or if it is unknown whether they were
      * granted.
      */
-    private Optional<MultiLease> request(Optional<Duration> limit) throws EndedException, InterruptedException {
+    private Optional<MultiLease> request(Optional<Duration> limit) throws EarlyExitException, InterruptedException {
         uncertain = Optional.empty();
         unreachable = false;
-        Thread asking = new Thread(() -> ask(limit), "acquire");
-        asking.setDaemon(true);
-        asking.start();
-        HolderEvent event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        Thread requester = new Thread(() -> connectAndAcquire(limit), "acquire");
+        requester.setDaemon(true);
+        requester.start();
+        RunLoopEvent event = events.poll(SILENT_WAIT.toMillis(), TimeUnit.MILLISECONDS);
         if (event == null) {
             if (!selection.skips() && !limit.equals(Optional.of(Duration.ZERO))) {
-                sayWaiting();
+                printWaiting();
             }
             event = events.take();
         }
-        if (event instanceof HolderEvent.Signalled signalled) {
-            asking.interrupt();
+        if (event instanceof RunLoopEvent.SignalReceived signalled) {
+            requester.interrupt();
             if (client != null) {
-                asking.join(GIVE_BACK_LIMIT.toMillis());
+                requester.join(RELEASE_LIMIT.toMillis());
             }
-            throw new EndedException(signalled.signal().status());
+            throw new EarlyExitException(signalled.signal().status());
         }
-        if (event instanceof HolderEvent.Failed failed) {
+        if (event instanceof RunLoopEvent.AcquireFailed failed) {
             if (failed.failure() instanceof LeaseLostException
                     || failed.failure() instanceof IndeterminateException
-                    || outlasts(failed.failure())) {
+                    || retriesAfter(failed.failure())) {
                 uncertain = Optional.ofNullable(failed.failure().getMessage());
                 return Optional.empty();
             }
             throw failed(failed.failure());
         }
-        if (event instanceof HolderEvent.Done done) {
+        if (event instanceof RunLoopEvent.JobAlreadySucceeded done) {
             selection.job().ifPresent(job -> job.foundSuccess(done.success(), Optional.empty()));
-            throw new EndedException(0);
+            throw new EarlyExitException(0);
         }
-        Optional<MultiLease> granted = ((HolderEvent.Answered) event).leases();
+        Optional<MultiLease> granted = ((RunLoopEvent.AcquireCompleted) event).leases();
         if (granted.isEmpty()) {
             if (selection.skips()) {
                 if (Terminal.isInteractive()) {
-                    say.accept("skipped: " + NotGranted.line(selection, connection, context.clientFactory(), client()));
+                    reporter.accept("skipped: " + NotGrantedMessage.line(selection, connection, context.clientFactory(), client()));
                 }
-                throw new EndedException(0);
+                throw new EarlyExitException(0);
             }
-            say.accept(NotGranted.line(selection, connection, context.clientFactory(), client()));
-            throw new EndedException(ExitCodes.NOT_GRANTED);
+            reporter.accept(NotGrantedMessage.line(selection, connection, context.clientFactory(), client()));
+            throw new EarlyExitException(ExitCodes.NOT_GRANTED);
         }
         return granted;
     }
 
-    /** Tells a user at a terminal why the command waits. Without a terminal, for example under cron, prints nothing. */
-    private void sayWaiting() {
-        LockClient asked = client;
-        if (asked == null || Terminal.size(context.environment()).isEmpty()) {
+    /** Shows a user at a terminal why the command waits. Without a terminal, for example under cron, prints nothing. */
+    private void printWaiting() {
+        LockClient connected = client;
+        if (connected == null || Terminal.size(context.environment()).isEmpty()) {
             return;
         }
-        String line = NotGranted.waiting(selection, connection, context.clientFactory(), asked);
+        String line = NotGrantedMessage.waiting(selection, connection, context.clientFactory(), connected);
         if (events.isEmpty()) {
-            // Otherwise the lock has been granted during the look, and the line names this process as its holder.
-            say.accept(line);
+            // Otherwise the lock has been granted during the query, and the line names this process as its holder.
+            reporter.accept(line);
         }
     }
 
-    private void ask(Optional<Duration> wholeLimit) {
+    private void connectAndAcquire(Optional<Duration> wholeLimit) {
         try {
             Optional<Duration> limit = wholeLimit;
             LockClient opened = client;
             if (opened == null) {
-                Opened after = openAfterPause(limit);
+                OpenedClient after = openAfterPause(limit);
                 opened = after.client();
                 client = opened;
                 limit = limit.map(time -> time.minus(after.pause()));
@@ -247,40 +247,40 @@ final class Holder implements AutoCloseable {
                 return;
             }
             MultiLock locks = selection.of(opened);
-            Optional<StartedJob> job = selection.job();
+            Optional<JobInvocation> job = selection.job();
             job.ifPresent(started -> started.begin(client()));
             Optional<MultiLease> granted = limit.isPresent()
                     ? locks.acquire(limit.get().isNegative() ? Duration.ZERO : limit.get())
                     : Optional.of(locks.acquire());
             unused = granted.orElse(null);
-            Optional<StartedJob> refused = job.filter(started -> granted.isEmpty());
-            refused.ifPresent(StartedJob::gaveUp);
+            Optional<JobInvocation> refused = job.filter(started -> granted.isEmpty());
+            refused.ifPresent(JobInvocation::gaveUp);
             events.add(refused.filter(started -> !selection.skips())
-                    .flatMap(StartedJob::findSuccess)
-                    .<HolderEvent>map(HolderEvent.Done::new)
-                    .orElse(new HolderEvent.Answered(granted)));
+                    .flatMap(JobInvocation::findSuccess)
+                    .<RunLoopEvent>map(RunLoopEvent.JobAlreadySucceeded::new)
+                    .orElse(new RunLoopEvent.AcquireCompleted(granted)));
         } catch (InterruptedException e) {
-            // Only a signal interrupts this thread. The main thread has handled the signal and does not wait for an
-            // answer.
+            // Only a signal interrupts this thread. The main thread has handled the signal and does not wait for a
+            // result.
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            events.add(new HolderEvent.Failed(e));
+            events.add(new RunLoopEvent.AcquireFailed(e));
         } catch (Error e) {
             // Without this event, the main thread would wait forever.
-            events.add(new HolderEvent.Failed(new IllegalStateException(e.toString(), e)));
+            events.add(new RunLoopEvent.AcquireFailed(new IllegalStateException(e.toString(), e)));
         }
     }
 
     /** A client, and how long it has waited for the end of a database's pause. */
-    private record Opened(LockClient client, Duration pause) {}
+    private record OpenedClient(LockClient client, Duration pause) {}
 
     /** Opens the client. The pause of a database after a failover counts as a wait for the lock. */
-    private Opened openAfterPause(Optional<Duration> limit) throws InterruptedException {
+    private OpenedClient openAfterPause(Optional<Duration> limit) throws InterruptedException {
         long start = System.nanoTime();
         Duration pause = Duration.ZERO;
         while (true) {
             try {
-                return new Opened(context.clientFactory().open(connection, this::refused), pause);
+                return new OpenedClient(context.clientFactory().open(connection, this::refused), pause);
             } catch (UnavailableException failed) {
                 Duration waited = Duration.ofNanos(System.nanoTime() - start);
                 if (ConnectFailure.of(failed) != ConnectFailure.PAUSED
@@ -288,7 +288,7 @@ final class Holder implements AutoCloseable {
                     throw failed;
                 }
                 if (pause.isZero() && Terminal.size(context.environment()).isPresent()) {
-                    say.accept("waiting, because the database pauses its locks after a failover or a restore");
+                    reporter.accept("waiting, because the database pauses its locks after a failover or a restore");
                 }
                 Thread.sleep(PAUSE_RETRY.toMillis());
                 pause = waited.plus(PAUSE_RETRY);
@@ -300,36 +300,36 @@ final class Holder implements AutoCloseable {
     void use(MultiLease leases) {
         unused = null;
         for (Lease lease : leases.leases()) {
-            lease.onLost(reason -> events.add(HolderEvent.Lost.of(lease, reason)));
+            lease.onLost(reason -> events.add(RunLoopEvent.LockLost.of(lease, reason)));
         }
     }
 
     /** Releases unused locks at once, even if they have a minimum time. */
-    private void giveBackUnused() throws InterruptedException {
+    private void releaseUnused() throws InterruptedException {
         MultiLease leases = unused;
         unused = null;
         if (leases != null) {
-            giveBack(leases::closeUnused);
+            releaseWithTimeout(leases::closeUnused);
         }
     }
 
     /**
-     * Releases locks whose loss was reported. If an administrator took a lock back, the release confirms that nothing
+     * Releases locks whose loss was reported. If an administrator revoked a lock, the release confirms that nothing
      * runs under it any more.
      */
-    void giveBackLost(MultiLease leases) throws InterruptedException {
-        giveBack(leases::close);
+    void releaseLost(MultiLease leases) throws InterruptedException {
+        releaseWithTimeout(leases::close);
     }
 
-    private static void giveBack(Runnable close) throws InterruptedException {
+    private static void releaseWithTimeout(Runnable close) throws InterruptedException {
         try {
-            CompletableFuture.runAsync(close).get(GIVE_BACK_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
+            CompletableFuture.runAsync(close).get(RELEASE_LIMIT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
             // The end of the session or of the minimum time will free the locks.
         }
     }
 
-    private EndedException failed(RuntimeException failure) {
+    private EarlyExitException failed(RuntimeException failure) {
         if (failure instanceof BadOptionException bad) {
             throw bad;
         }
@@ -339,22 +339,22 @@ final class Holder implements AutoCloseable {
         String message = TerminalText.of(String.valueOf(failure.getMessage()));
         if (client != null && failure instanceof RejectedException refusal) {
             boolean otherKind = selection.isPlain() && Reasons.has(failure, Rejection.CAPACITY_MISMATCH);
-            say.accept(message
+            reporter.accept(message
                     + (otherKind
                             ? ". Use --shared or --exclusive for a reader-writer lock, --capacity for a semaphore"
                                     + (isOnTable() ? "" : ", --one-of for a pool")
                             : ""));
-            return new EndedException(ExitCodes.of(refusal));
+            return new EarlyExitException(ExitCodes.of(refusal));
         }
-        say.accept(message + context.hintForJob(failure));
-        return new EndedException(ExitCodes.NO_SERVER);
+        reporter.accept(message + context.hintForJob(failure));
+        return new EarlyExitException(ExitCodes.NO_SERVER);
     }
 
     /** Returns the first signal that is still in the queue. */
     Optional<Signals.Kind> pendingSignal() {
         return events.stream()
-                .filter(HolderEvent.Signalled.class::isInstance)
-                .map(event -> ((HolderEvent.Signalled) event).signal())
+                .filter(RunLoopEvent.SignalReceived.class::isInstance)
+                .map(event -> ((RunLoopEvent.SignalReceived) event).signal())
                 .findFirst();
     }
 
@@ -375,7 +375,7 @@ final class Holder implements AutoCloseable {
      * @return false if a lock was lost before its release
      */
     boolean release(MultiLease leases, String doing) throws InterruptedException {
-        Duration limit = isOnTable() ? TABLE_RELEASE_LIMIT : GIVE_BACK_LIMIT;
+        Duration limit = isOnTable() ? TABLE_RELEASE_LIMIT : RELEASE_LIMIT;
         long end = System.nanoTime() + limit.toNanos();
         boolean held = true;
         List<Lease> all = leases.leases();
@@ -387,7 +387,7 @@ final class Holder implements AutoCloseable {
             } catch (ExecutionException e) {
                 if (e.getCause() instanceof LeaseLostException lost) {
                     held = false;
-                    say.accept(lost(HolderEvent.Lost.of(lease, lost.reason())) + " before " + doing + " ended");
+                    reporter.accept(lost(RunLoopEvent.LockLost.of(lease, lost.reason())) + " before " + doing + " ended");
                 } else {
                     unconfirmed(
                             lease.name(),
@@ -402,17 +402,17 @@ final class Holder implements AutoCloseable {
     }
 
     private void refused(String reason) {
-        say.accept("WARNING: the server no longer accepts this client: " + TerminalText.of(reason)
+        reporter.accept("WARNING: the server no longer accepts this client: " + TerminalText.of(reason)
                 + ". Restore its access, or it loses " + selection.quoted());
     }
 
     private void unconfirmed(String name, String problem) {
-        say.accept("WARNING: the release of '" + TerminalText.of(name) + "' was not confirmed: "
+        reporter.accept("WARNING: the release of '" + TerminalText.of(name) + "' was not confirmed: "
                 + TerminalText.of(problem));
     }
 
     /** Returns the message about a lost lock, without the end of the sentence. */
-    static String lost(HolderEvent.Lost loss) {
+    static String lost(RunLoopEvent.LockLost loss) {
         String lost = "lost '" + TerminalText.of(loss.name()) + "' (";
         if (loss.renewalFailure().isPresent()) {
             return lost + "it could not be renewed: "
@@ -438,7 +438,7 @@ final class Holder implements AutoCloseable {
     @Override
     public void close() {
         try {
-            giveBackUnused();
+            releaseUnused();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

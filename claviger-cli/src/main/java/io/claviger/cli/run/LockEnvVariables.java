@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Describes the locks in the environment of the command that runs under them. */
-final class JobEnvironment {
-    private JobEnvironment() {}
+final class LockEnvVariables {
+    private LockEnvVariables() {}
 
     /**
      * Adds the variables of the locks, and removes those that the command must not inherit.
@@ -23,7 +23,7 @@ final class JobEnvironment {
                 .sorted(Comparator.comparingInt(lease -> names.indexOf(lease.name())))
                 .toList();
         environment.put("CLAVIGER_LOCK", joined(inOrder, Lease::name));
-        if (inOrder.stream().allMatch(JobEnvironment::hasToken)) {
+        if (inOrder.stream().allMatch(LockEnvVariables::hasToken)) {
             environment.put(
                     "CLAVIGER_TOKEN",
                     joined(inOrder, lease -> String.valueOf(lease.token().value())));
@@ -37,8 +37,8 @@ final class JobEnvironment {
         // The command may run on behalf of others, and may print its environment.
         environment.remove("CLAVIGER_PASSWORD");
         // A claviger run inside the command would become a run-once job or a pool itself.
-        OnceOptions.VARIABLES.forEach(environment::remove);
-        environment.remove(ItemList.VARIABLE);
+        RunOnceOptions.VARIABLES.forEach(environment::remove);
+        environment.remove(PoolItemParser.VARIABLE);
     }
 
     /** Returns whether the lease has a fencing token. A DynamoDB table can be used without tokens. */

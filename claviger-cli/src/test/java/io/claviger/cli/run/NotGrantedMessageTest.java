@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Tests the message about locks that were not granted. */
-class NotGrantedTest {
+class NotGrantedMessageTest {
     private static final ConnectionSettings.ClientFactory NO_SERVER = connection -> {
         throw new AssertionError("nobody opens a client");
     };
@@ -24,7 +24,7 @@ class NotGrantedTest {
         locking.waiting.limit = wait;
         locking.waiting.noWait = wait.isEmpty();
         ConnectionSettings connection = ConnectionSettings.of(new ConnectionOptions(), "claviger run");
-        return NotGranted.line(LockSelection.of(List.of(names), locking), connection, NO_SERVER, client);
+        return NotGrantedMessage.line(LockSelection.of(List.of(names), locking), connection, NO_SERVER, client);
     }
 
     @Test

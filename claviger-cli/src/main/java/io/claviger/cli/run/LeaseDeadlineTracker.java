@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A lost lease reports no validity any more. But if an administrator revoked it, the command may use it until its
  * previous end. The server waits for that end, or for the release. Not thread-safe.
  */
-final class ValidityWatch {
+final class LeaseDeadlineTracker {
     private static final Duration UNLIMITED = Duration.ofNanos(Long.MAX_VALUE);
 
     /**
@@ -25,17 +25,17 @@ final class ValidityWatch {
      */
     private static final Duration KILL_LEAD = Duration.ofMillis(100);
 
-    private static final int KILL_LEAD_PART = 5;
+    private static final int KILL_LEAD_DIVISOR = 5;
 
-    private static final Duration LOOK_EVERY = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration FIRST_RENEWAL_LIMIT = Duration.ofSeconds(2);
-    private static final int RENEW_PART = 2;
+    private static final int RENEW_DIVISOR = 2;
 
     private final MultiLease leases;
     private final Duration grace;
     private final Duration killLead;
 
-    private HolderEvent.@Nullable Lost loss;
+    private RunLoopEvent.@Nullable LockLost loss;
     private volatile boolean renewing;
 
     /**
@@ -44,24 +44,24 @@ final class ValidityWatch {
      */
     private Duration left = Duration.ZERO;
 
-    private long lookNanos;
-    private long lookWallMillis;
+    private long checkNanos;
+    private long checkWallMillis;
 
     /** The longest validity that was ever left. */
-    private Duration longest = Duration.ZERO;
+    private Duration maxValidity = Duration.ZERO;
 
     /** @param grace the time between TERM and KILL for the command */
-    ValidityWatch(MultiLease leases, Duration grace) {
+    LeaseDeadlineTracker(MultiLease leases, Duration grace) {
         this.leases = leases;
         this.grace = grace;
-        Duration part = part(grace, KILL_LEAD_PART);
+        Duration part = part(grace, KILL_LEAD_DIVISOR);
         this.killLead = part.compareTo(KILL_LEAD) < 0 ? part : KILL_LEAD;
-        look();
+        checkLeases();
     }
 
     /**
-     * Returns whether the locks are held and leave the command time to run before it must be told to stop. If there is
-     * no time left, renews the leases first.
+     * Returns whether the locks are held and leave the command time to run before it must be signalled to stop. If
+     * there is no time left, renews the leases first.
      *
      * <p><b>Blocks</b> until they are renewed, 2 s at most.
      */
@@ -69,15 +69,15 @@ final class ValidityWatch {
         if (untilStop().isNegative() || untilStop().isZero()) {
             long end = System.nanoTime() + FIRST_RENEWAL_LIMIT.toNanos();
             while (renewing && System.nanoTime() - end < 0) {
-                Thread.sleep(LOOK_EVERY.toMillis());
+                Thread.sleep(POLL_INTERVAL.toMillis());
             }
         }
         return untilStop().compareTo(Duration.ZERO) > 0 && loss == null;
     }
 
-    /** Returns the time until the command must be told to stop. Zero or less means now. */
+    /** Returns the time until the command must be signalled to stop. Zero or less means now. */
     Duration untilStop() {
-        look();
+        checkLeases();
         if (left.equals(UNLIMITED)) {
             return UNLIMITED;
         }
@@ -89,7 +89,7 @@ final class ValidityWatch {
     }
 
     /** Returns the time until the next call of {@link #untilStop} is due. */
-    Duration untilNextLook() {
+    Duration untilNextCheck() {
         Duration spare = untilStop();
         if (loss != null) {
             return Duration.ZERO;
@@ -98,17 +98,17 @@ final class ValidityWatch {
             return UNLIMITED;
         }
         Duration early = spare.minus(renewAt());
-        return early.compareTo(LOOK_EVERY) > 0 ? early : LOOK_EVERY.compareTo(spare) < 0 ? LOOK_EVERY : spare;
+        return early.compareTo(POLL_INTERVAL) > 0 ? early : POLL_INTERVAL.compareTo(spare) < 0 ? POLL_INTERVAL : spare;
     }
 
     /** Returns the time until the command must be killed. Zero or less means now. */
     Duration untilKill() {
-        look();
+        checkLeases();
         if (left.equals(UNLIMITED)) {
             return UNLIMITED;
         }
-        long monotonic = System.nanoTime() - lookNanos;
-        long wall = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - lookWallMillis);
+        long monotonic = System.nanoTime() - checkNanos;
+        long wall = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis() - checkWallMillis);
         // Uses the larger time, because the monotonic clock stands still while a machine is suspended.
         return left.minus(killLead).minusNanos(loss != null ? Math.max(monotonic, wall) : 0);
     }
@@ -126,28 +126,28 @@ final class ValidityWatch {
      * Records the loss of a lock. From now on, {@link #untilKill} counts down from the last known validity. If the
      * lease has expired or this process was suspended, no time is left.
      */
-    void lost(HolderEvent.Lost news) {
+    void lost(RunLoopEvent.LockLost event) {
         if (loss == null) {
-            loss = news;
-            if (news.reason() == LossReason.EXPIRED || news.reason() == LossReason.SUSPENDED) {
+            loss = event;
+            if (event.reason() == LossReason.EXPIRED || event.reason() == LossReason.SUSPENDED) {
                 left = Duration.ZERO;
             }
         }
     }
 
     /** Returns the first loss, if there was one. */
-    Optional<HolderEvent.Lost> loss() {
+    Optional<RunLoopEvent.LockLost> loss() {
         return Optional.ofNullable(loss);
     }
 
-    /** Returns why the renewals of a lease fail, if the backend tells. */
+    /** Returns why the renewals of a lease fail, if the backend reports it. */
     Optional<String> renewalFailure() {
         return leases.leases().stream()
                 .flatMap(lease -> lease.renewalFailure().stream())
                 .findFirst();
     }
 
-    private void look() {
+    private void checkLeases() {
         if (loss != null) {
             return;
         }
@@ -158,17 +158,17 @@ final class ValidityWatch {
             return;
         }
         left = now;
-        longest = now.compareTo(longest) > 0 ? now : longest;
-        lookNanos = System.nanoTime();
-        lookWallMillis = System.currentTimeMillis();
+        maxValidity = now.compareTo(maxValidity) > 0 ? now : maxValidity;
+        checkNanos = System.nanoTime();
+        checkWallMillis = System.currentTimeMillis();
     }
 
-    private HolderEvent.Lost firstLoss() {
+    private RunLoopEvent.LockLost firstLoss() {
         for (Lease lease : leases.leases()) {
             try {
                 lease.checkpoint();
             } catch (LeaseLostException e) {
-                return HolderEvent.Lost.of(lease, e.reason());
+                return RunLoopEvent.LockLost.of(lease, e.reason());
             }
         }
         throw new IllegalStateException("validity is over although no lock is lost");
@@ -179,7 +179,7 @@ final class ValidityWatch {
      * The client itself renews after a third of the validity. With a long grace, that is too late for the command.
      */
     private Duration renewAt() {
-        return part(longest.minus(grace), RENEW_PART);
+        return part(maxValidity.minus(grace), RENEW_DIVISOR);
     }
 
     /** Divides without {@link java.math.BigDecimal}, which Java 25 is slow to initialize. */

@@ -1,0 +1,45 @@
+package io.claviger.cli.run;
+
+import io.claviger.Lease;
+import io.claviger.LossReason;
+import io.claviger.MultiLease;
+import io.claviger.cli.process.Signals;
+import io.claviger.once.JobRun;
+import java.util.Optional;
+
+/**
+ * An event for {@code run} or {@code hold}. All events arrive in one queue, and one thread handles them. So they have
+ * one order, and the threads share no state.
+ */
+sealed interface RunLoopEvent {
+    /** This process got a signal. */
+    record SignalReceived(Signals.Kind signal) implements RunLoopEvent {}
+
+    /**
+     * The request for the locks has completed. {@code leases} is empty if the locks were not granted within the limit.
+     */
+    record AcquireCompleted(Optional<MultiLease> leases) implements RunLoopEvent {}
+
+    /** The lock was not granted, but its run-once job has succeeded. */
+    record JobAlreadySucceeded(JobRun success) implements RunLoopEvent {}
+
+    /** The request for the locks failed. */
+    record AcquireFailed(RuntimeException failure) implements RunLoopEvent {}
+
+    /**
+     * A lock was lost: it is no longer held, although this process did not release it.
+     *
+     * @param renewalFailure why its renewals failed, if the backend reports it
+     */
+    record LockLost(String name, LossReason reason, Optional<String> renewalFailure) implements RunLoopEvent {
+        static LockLost of(Lease lease, LossReason reason) {
+            return new LockLost(lease.name(), reason, lease.renewalFailure());
+        }
+    }
+
+    /** The command ended. If signal n ended it, the status is 128 + n. */
+    record CommandEnded(int status) implements RunLoopEvent {}
+
+    /** Standard input ended. */
+    record InputEnded() implements RunLoopEvent {}
+}
