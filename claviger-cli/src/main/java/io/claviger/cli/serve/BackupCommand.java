@@ -25,19 +25,19 @@ import java.util.Optional;
             "In a cluster, any node will do. If it lags, the backup lacks the newest changes."
         },
         footer = "Exit status: 0 done, 1 a file cannot be used.")
-public final class BackupCommand extends DataCommand {
+public final class BackupCommand extends DataDirectoryCommand {
     BackupCommand(CliContext context) {
         super(context);
     }
 
     @Override
     int run(Path file, Path directory) throws IOException {
-        Optional<NodeBackup> ofNode = NodeBackup.of(directory);
-        Backup backup = ofNode.isPresent() ? ofNode.get().backup() : Backup.of(directory);
+        Optional<NodeBackup> nodeBackup = NodeBackup.of(directory);
+        Backup backup = nodeBackup.isPresent() ? nodeBackup.get().backup() : Backup.of(directory);
         backup.write(file);
         out().println("wrote " + LockFormatter.counted(backup.records(), "record") + " and the counters of "
                 + TerminalText.of(directory.toString()) + " to " + TerminalText.of(file.toString()));
-        ofNode.ifPresent(copy -> out().println("node " + TerminalText.of(copy.node()) + " has the log up to term "
+        nodeBackup.ifPresent(copy -> out().println("node " + TerminalText.of(copy.node()) + " has the log up to term "
                 + copy.term() + ", entry " + copy.entry() + ". Other nodes may have newer entries"));
         return 0;
     }

@@ -32,7 +32,7 @@ final class ClusterOptions {
     private Optional<String> listen = Optional.empty();
 
     @Option(name = "--node-ca", label = "FILE", description = "the CA of the nodes' certificates (PEM)")
-    private Optional<Path> authority = Optional.empty();
+    private Optional<Path> ca = Optional.empty();
 
     @Option(
             name = "--election-timeout",
@@ -59,7 +59,7 @@ final class ClusterOptions {
         if (members.isEmpty()) {
             throw new BadOptionException("--node", "needs --cluster as well");
         }
-        Optional<NodeTls> tls = authority.map(file -> security.ofNode(file));
+        Optional<NodeTls> tls = ca.map(file -> security.nodeTls(file));
         ClusterConfig config;
         try {
             config = new ClusterConfig(node.get(), ClusterConfig.parseMembers(members.get()), tls);

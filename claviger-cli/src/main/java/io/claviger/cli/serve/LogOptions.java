@@ -13,8 +13,8 @@ import picocli.CommandLine.TypeConversionException;
 /** The options of {@code claviger serve} for its log. */
 @HelpHeading(CommandHelp.MORE)
 final class LogOptions {
-    /** From which level on the server logs. */
-    enum Threshold {
+    /** The lowest level that the server logs. */
+    enum LogLevel {
         ERROR,
         WARN,
         INFO,
@@ -22,11 +22,11 @@ final class LogOptions {
     }
 
     /** Also reads the word of Python and of java.util.logging. */
-    public static final class Thresholds implements ITypeConverter<Threshold> {
+    public static final class LogLevelConverter implements ITypeConverter<LogLevel> {
         @Override
-        public Threshold convert(String text) {
+        public LogLevel convert(String text) {
             String word = StrayCharacters.remove(text);
-            return Stream.of(Threshold.values())
+            return Stream.of(LogLevel.values())
                     .filter(level -> level.name().equalsIgnoreCase(word.equalsIgnoreCase("warning") ? "warn" : word))
                     .findAny()
                     .orElseThrow(() -> new TypeConversionException(
@@ -34,7 +34,7 @@ final class LogOptions {
         }
     }
 
-    private enum Format {
+    private enum LogFormat {
         TEXT,
         JSON
     }
@@ -43,21 +43,21 @@ final class LogOptions {
             name = "--log-level",
             label = "warn",
             defaultValue = "warn",
-            converter = Thresholds.class,
+            converter = LogLevelConverter.class,
             description = "log from here on: error, warn (losses), info (jobs), debug")
-    private Threshold level = Threshold.WARN;
+    private LogLevel level = LogLevel.WARN;
 
     @Option(
             name = "--log-format",
             label = "text",
             defaultValue = "text",
             description = "text, or json with one object in each line")
-    private Format format = Format.TEXT;
+    private LogFormat format = LogFormat.TEXT;
 
     /** Sets up the log. */
     void apply() {
         Level from = Level.valueOf(level.name().toUpperCase(Locale.ROOT));
-        if (format == Format.JSON) {
+        if (format == LogFormat.JSON) {
             ServerLogging.useJson(from);
         } else {
             ServerLogging.usePlainForm(from);

@@ -27,7 +27,7 @@ import java.time.Duration;
             "It restores records, never locks. For a cluster, stop all old nodes, and restore on one node only."
         },
         footer = "Exit status: 0 done, 1 a file cannot be used.")
-public final class RestoreCommand extends DataCommand {
+public final class RestoreCommand extends DataDirectoryCommand {
     /** How long clients that connected after the backup can hold a lock: the default of --session-ttl. */
     private static final Duration NEWER_SESSIONS = Duration.ofSeconds(30);
 
@@ -42,7 +42,7 @@ public final class RestoreCommand extends DataCommand {
     int run(Path file, Path directory) throws IOException, InterruptedException {
         Backup backup = Backup.read(file);
         FileLog.requireUnused(directory);
-        Duration wait = now ? Duration.ZERO : longest(NEWER_SESSIONS, backup.longestLease());
+        Duration wait = now ? Duration.ZERO : max(NEWER_SESSIONS, backup.longestLease());
         if (!wait.isZero()) {
             printError("waiting " + LockFormatter.age(wait)
                     + ", because a client of the old server may still hold a lock. --now skips this");
@@ -56,7 +56,7 @@ public final class RestoreCommand extends DataCommand {
         return 0;
     }
 
-    private static Duration longest(Duration one, Duration other) {
+    private static Duration max(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? other : one;
     }
 }

@@ -74,11 +74,11 @@ final class SecurityOptions {
     }
 
     /** Returns the certificates with which the server identifies itself to the other nodes of its cluster. */
-    NodeTls ofNode(Path authority) {
+    NodeTls nodeTls(Path ca) {
         if (certificate.isEmpty() || key.isEmpty()) {
             throw new BadOptionException("--node-ca", "needs --tls-cert and --tls-key as well");
         }
-        return new NodeTls(certificate.get(), key.get(), authority);
+        return new NodeTls(certificate.get(), key.get(), ca);
     }
 
     private static void require(String option, Optional<Path> given, String other, Optional<Path> needed) {

@@ -56,13 +56,13 @@ public final class ServeCommand extends CliCommand {
     private static final String REMEDY =
             "--tls-cert and --tls-key, and --password-file, --access-file or --client-ca. Or allow it with --insecure";
 
-    private static final Duration SHORTEST_IDLE = Duration.ofSeconds(1);
+    private static final Duration MIN_IDLE = Duration.ofSeconds(1);
 
     @OptionGroup
-    private final ServeOptions.Data data = new ServeOptions.Data();
+    private final ServeOptions.DataOptions data = new ServeOptions.DataOptions();
 
     @OptionGroup
-    private final ServeOptions.Ports ports = new ServeOptions.Ports();
+    private final ServeOptions.PortOptions ports = new ServeOptions.PortOptions();
 
     @OptionGroup
     private final SecurityOptions security = new SecurityOptions();
@@ -71,13 +71,13 @@ public final class ServeCommand extends CliCommand {
     private final ClusterOptions cluster = new ClusterOptions();
 
     @OptionGroup
-    private final ServeOptions.More more = new ServeOptions.More();
+    private final ServeOptions.AdvancedOptions advanced = new ServeOptions.AdvancedOptions();
 
     @OptionGroup
     private final LogOptions log = new LogOptions();
 
     @OptionGroup
-    private final ServeOptions.Configuration configuration = new ServeOptions.Configuration();
+    private final ServeOptions.ConfigFileOptions configuration = new ServeOptions.ConfigFileOptions();
 
     ServeCommand(CliContext context) {
         super(context);
@@ -170,7 +170,7 @@ public final class ServeCommand extends CliCommand {
         if (ports.text == ServerConfig.OFF && ports.grpc == ServerConfig.OFF && ports.http == ServerConfig.OFF) {
             throw new BadOptionException("--text-port", "cannot be off if the other ports are off too");
         }
-        if (more.restSessionTimeout.compareTo(SHORTEST_IDLE) < 0) {
+        if (advanced.restSessionTimeout.compareTo(MIN_IDLE) < 0) {
             throw new BadOptionException("--rest-session-timeout", "is shorter than the minimum, 1s");
         }
         // An IPv6 address has at least two colons, and a port only after brackets.
@@ -195,9 +195,9 @@ public final class ServeCommand extends CliCommand {
                 .grpcPort(ports.grpc)
                 .httpPort(ports.http)
                 .ldlm(LdlmConfig.DEFAULT
-                        .withKeepOnDisconnect(more.keepOnDisconnect)
-                        .withRestSessionIdle(more.restSessionTimeout))
-                .allowShutdown(more.allowShutdown)
+                        .withKeepOnDisconnect(advanced.keepOnDisconnect)
+                        .withRestSessionIdle(advanced.restSessionTimeout))
+                .allowShutdown(advanced.allowShutdown)
                 .security(settings)
                 .build();
     }
@@ -207,7 +207,7 @@ public final class ServeCommand extends CliCommand {
         if (data.inMemory && data.directory.isPresent()) {
             throw new BadOptionException("--data-dir", "cannot be combined with --volatile");
         }
-        return data.inMemory ? Optional.empty() : Optional.of(DataDirectory.of(spec, context.environment()));
+        return data.inMemory ? Optional.empty() : Optional.of(DataDirectoryResolver.of(spec, context.environment()));
     }
 
     private void checkBeyondLoopback(Security settings) throws UnknownHostException {

@@ -18,7 +18,7 @@ final class ServeOptions {
     private ServeOptions() {}
 
     @HelpHeading("Data")
-    static final class Data {
+    static final class DataOptions {
         @Option(
                 name = "--data-dir",
                 label = "DIR",
@@ -30,7 +30,7 @@ final class ServeOptions {
     }
 
     @HelpHeading("Ports (0 = any free port, off = none)")
-    static final class Ports {
+    static final class PortOptions {
         @Option(
                 name = "--listen",
                 label = "127.0.0.1",
@@ -43,7 +43,7 @@ final class ServeOptions {
                 name = "--text-port",
                 label = "7654",
                 defaultValue = "7654",
-                converter = Port.class,
+                converter = PortConverter.class,
                 description = "the port of Claviger's clients and of tcpnetlock")
         int text;
 
@@ -51,7 +51,7 @@ final class ServeOptions {
                 name = "--grpc-port",
                 label = "3144",
                 defaultValue = "3144",
-                converter = Port.class,
+                converter = PortConverter.class,
                 description = "the port of LDLM's clients; also accepts Claviger's")
         int grpc;
 
@@ -59,7 +59,7 @@ final class ServeOptions {
                 name = "--http-port",
                 label = "3145",
                 defaultValue = "3145",
-                converter = Port.class,
+                converter = PortConverter.class,
                 description = "the port of the HTTP API, the console and LDLM over HTTP")
         int http;
 
@@ -71,7 +71,7 @@ final class ServeOptions {
     }
 
     @HelpHeading(CommandHelp.MORE)
-    static final class More {
+    static final class AdvancedOptions {
         @Option(name = "--no-clear-on-disconnect", description = "LDLM's clients keep their locks when they disconnect")
         boolean keepOnDisconnect;
 
@@ -87,7 +87,7 @@ final class ServeOptions {
     }
 
     @HelpHeading("Configuration")
-    static final class Configuration {
+    static final class ConfigFileOptions {
         @SuppressWarnings({"UnusedVariable", "unused"}) // OptionSources reads this option.
         @Option(name = "--config", label = "FILE", description = "read options from this file")
         private Optional<String> file = Optional.empty(); // OptionSources reads it.
@@ -97,7 +97,7 @@ final class ServeOptions {
     }
 
     /** Reads a port. Returns {@link ServerConfig#OFF} for {@code off}. */
-    private static final class Port implements ITypeConverter<Integer> {
+    private static final class PortConverter implements ITypeConverter<Integer> {
         private static final int MAX = 65_535;
 
         @Override

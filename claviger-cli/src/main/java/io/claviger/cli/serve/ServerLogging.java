@@ -46,7 +46,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
 
     /** Switches the log to the format of the original {@code tcpnetlock_server}. */
     public static void useOriginalForm(Level level) {
-        install((LoggerContext) LoggerFactory.getILoggerFactory(), level, new OriginalLayout());
+        install((LoggerContext) LoggerFactory.getILoggerFactory(), level, new PythonStyleLayout());
     }
 
     /** Switches the log to lines of JSON, in the format of the original {@code ldlm-server}. */
@@ -64,7 +64,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         layout.start();
         LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
         encoder.setContext(context);
-        encoder.setLayout(new WithoutRequestIds(layout));
+        encoder.setLayout(new IdRedactingLayout(layout));
         encoder.start();
         ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
         appender.setContext(context);
@@ -82,19 +82,19 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
         context.getLogger("io.claviger.server.cluster").setLevel(Level.INFO);
         // A change of the nodes' CA has several steps, and each must have taken effect before the next.
         context.getLogger("io.claviger.server.security.NodeTls").setLevel(Level.INFO);
-        // JRaft repeats its warnings for as long as a node is away. The cluster's own logger reports that.
+        // JRaft repeats its warnings for as long as a node is unreachable. The cluster's own logger reports that.
         context.getLogger("com.alipay").setLevel(Level.ERROR);
-        // This logger warns of invalid host names in requests. The server answers them with status 400.
+        // This logger warns of invalid host names in requests. The server responds to them with status 400.
         context.getLogger("org.eclipse.jetty.util.HostPort").setLevel(Level.ERROR);
     }
 
     /** Hides the secret ids of HTTP requests, because Jetty puts the path into some of its warnings. */
-    private static final class WithoutRequestIds extends LayoutBase<ILoggingEvent> {
+    private static final class IdRedactingLayout extends LayoutBase<ILoggingEvent> {
         private static final Pattern ID = Pattern.compile("(/api/v1/requests/)[A-Za-z0-9_-]+");
 
         private final Layout<ILoggingEvent> layout;
 
-        WithoutRequestIds(Layout<ILoggingEvent> layout) {
+        IdRedactingLayout(Layout<ILoggingEvent> layout) {
             this.layout = layout;
         }
 
@@ -113,7 +113,7 @@ public final class ServerLogging extends ContextAwareBase implements Configurato
     }
 
     /** Writes {@code LEVEL:logger:message} as Python's basicConfig does, with a stack trace below it. */
-    private static final class OriginalLayout extends LayoutBase<ILoggingEvent> {
+    private static final class PythonStyleLayout extends LayoutBase<ILoggingEvent> {
         @Override
         public String doLayout(ILoggingEvent event) {
             String level = event.getLevel().equals(Level.WARN)

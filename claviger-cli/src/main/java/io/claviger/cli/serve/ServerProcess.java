@@ -69,7 +69,7 @@ public final class ServerProcess {
             throws ServerStartException {
         ServerProcess process = new ServerProcess(atSignal);
         process.exitOnSignal(status);
-        process.watchTheEnd();
+        process.startShutdownWatchdog();
         // The hook is added before the start, so that it also handles a signal during the start.
         Runtime.getRuntime().addShutdownHook(new Thread(process::stop, "stop"));
         try {
@@ -94,7 +94,7 @@ public final class ServerProcess {
         }
     }
 
-    /** Gives the garbage of the start back to the system. An idle server would never collect it. */
+    /** Releases the memory of the start's garbage to the system. An idle server would never collect it. */
     private static void shrinkHeap() {
         Runtime java = Runtime.getRuntime();
         if (java.totalMemory() - java.freeMemory() < SMALL_HEAP_BYTES) {
@@ -106,7 +106,7 @@ public final class ServerProcess {
      * Starts a thread that ends the process if the server does not stop in time. The thread starts early, because
      * memory may be missing later.
      */
-    private void watchTheEnd() {
+    private void startShutdownWatchdog() {
         Thread watch = new Thread(
                 () -> {
                     try {

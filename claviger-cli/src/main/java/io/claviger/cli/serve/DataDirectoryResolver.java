@@ -11,11 +11,11 @@ import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Finds the directory in which a server keeps its state. */
-final class DataDirectory {
+final class DataDirectoryResolver {
     private static final String IN_HOME = "/.local/state/claviger";
     private static final String XDG = "XDG_STATE_HOME";
 
-    private DataDirectory() {}
+    private DataDirectoryResolver() {}
 
     /**
      * Returns the directory that a command's {@code --data-dir} names, or else the default one. It reads the option's
@@ -27,7 +27,7 @@ final class DataDirectory {
         OptionSources sources = (OptionSources) command.defaultValueProvider();
         Optional<String> text = sources.textOf(command.findOption(FileOptionResolver.DATA_DIRECTORY));
         if (text.isEmpty()) {
-            return usual(environment);
+            return defaultDirectory(environment);
         }
         try {
             return new FileNames(environment).dataDirectory(text.get(), FileNames.WORKING_DIRECTORY);
@@ -40,10 +40,10 @@ final class DataDirectory {
      * Returns the default directory. The XDG Base Directory Specification defines it for data that must survive
      * restarts.
      */
-    static Path usual(Map<String, String> environment) {
+    static Path defaultDirectory(Map<String, String> environment) {
         FileNames names = new FileNames(environment);
         String state = environment.getOrDefault(XDG, "");
-        // The specification says to ignore a relative path.
+        // The specification requires that a relative path is ignored.
         if (StrayCharacters.remove(state).startsWith("/")) {
             try {
                 return names.dataDirectory(state, FileNames.WORKING_DIRECTORY).resolve("claviger");

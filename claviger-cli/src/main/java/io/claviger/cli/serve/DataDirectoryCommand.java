@@ -15,15 +15,15 @@ import java.util.Optional;
  * Base class of the commands that work on a data directory. If a file cannot be used, a command prints one line and
  * ends with status 1.
  */
-abstract class DataCommand extends CliCommand {
+abstract class DataDirectoryCommand extends CliCommand {
     @Option(name = "--data-dir", label = "DIR", description = "the data directory (default: as claviger serve)")
     Optional<Path> dataDir = Optional.empty();
 
     @Argument(label = "FILE")
-    @SuppressWarnings("NullAway.Init") // Declarations sets this field.
+    @SuppressWarnings("NullAway.Init") // CommandSpecFactory sets this field.
     private Path file;
 
-    DataCommand(CliContext context) {
+    DataDirectoryCommand(CliContext context) {
         super(context);
     }
 
@@ -33,7 +33,7 @@ abstract class DataCommand extends CliCommand {
     @Override
     protected final int run() throws InterruptedException {
         try {
-            return run(file, DataDirectory.of(spec, context.environment()));
+            return run(file, DataDirectoryResolver.of(spec, context.environment()));
         } catch (IOException failed) {
             printError(TerminalText.of(describe(failed)));
             return NOTHING;
