@@ -33,9 +33,9 @@ import java.util.Optional;
         footer = {
             "A restored table repeats fencing tokens. For locks, create a new, empty table",
             "instead of a restore. For records, see dynamodb.md in the manual.",
-            TableAction.EXIT_STATUS
+            TableBaseCommand.EXIT_STATUS
         })
-final class TableCreateCommand extends TableAction {
+final class TableCreateCommand extends TableBaseCommand {
     @Option(name = "--layout", label = "native", description = "or lynk, dynalock: to share it with these clients")
     private DynamoLayout layout = DynamoLayout.NATIVE;
 
@@ -71,10 +71,10 @@ final class TableCreateCommand extends TableAction {
                 }
                 out().println("table " + table + " exists already" + use
                         + (added.isEmpty() ? "" : ". Added: " + String.join(", ", added)));
-                tell(existed.shortcomings());
+                printShortcomings(existed.shortcomings());
             } else {
                 out().println("created table " + table + use);
-                tell(((TableCreation.Created) outcome).shortcomings());
+                printShortcomings(((TableCreation.Created) outcome).shortcomings());
             }
             if (noRecovery.isPresent()) {
                 printError(TerminalText.of(noRecovery.get().getMessage()
@@ -112,7 +112,7 @@ final class TableCreateCommand extends TableAction {
         return protection ? options.withDeletionProtection() : options;
     }
 
-    private void tell(List<String> shortcomings) {
+    private void printShortcomings(List<String> shortcomings) {
         out().flush();
         shortcomings.forEach(line -> printError("WARNING: " + TerminalText.of(line)));
     }

@@ -20,10 +20,10 @@ import java.util.Optional;
         name = "delete",
         header = {"Delete a DynamoDB table with all its locks and records.", "", "  claviger table delete locks", ""},
         usage = "claviger table delete [options] TABLE",
-        description = TableAction.CREDENTIALS,
-        footer = TableAction.EXIT_STATUS)
+        description = TableBaseCommand.CREDENTIALS,
+        footer = TableBaseCommand.EXIT_STATUS)
 @CommandLineOnly
-final class TableDeleteCommand extends TableAction {
+final class TableDeleteCommand extends TableBaseCommand {
     @Option(name = "--yes", description = "do not ask")
     private boolean yes;
 
@@ -55,7 +55,7 @@ final class TableDeleteCommand extends TableAction {
                 printError(refusal.get());
                 return NOTHING;
             }
-            if (!yes && !agrees()) {
+            if (!yes && !userConfirms()) {
                 printError("the table '" + name + "' was not deleted");
                 return NOTHING;
             }
@@ -82,14 +82,14 @@ final class TableDeleteCommand extends TableAction {
         return Optional.of(named + why + ", so it may contain other data. --any deletes it anyway");
     }
 
-    private boolean agrees() {
+    private boolean userConfirms() {
         err().print("Delete the table '" + name + "' and all that is in it? [y/N] ");
         err().flush();
         try {
-            String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-            return answer != null && answer.strip().matches("(?i)y|yes");
+            String input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+            return input != null && input.strip().matches("(?i)y|yes");
         } catch (IOException e) {
-            // Without an answer, the table is not deleted.
+            // Without a confirmation, the table is not deleted.
             return false;
         }
     }

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
         name = "list",
         header = {"List the DynamoDB tables that have a tag of Claviger or lynk.", ""},
         usage = "claviger table list [options]",
-        description = TableAction.CREDENTIALS,
-        footer = TableAction.EXIT_STATUS)
-final class TableListCommand extends TableAction {
+        description = TableBaseCommand.CREDENTIALS,
+        footer = TableBaseCommand.EXIT_STATUS)
+final class TableListCommand extends TableBaseCommand {
     private static final List<Column> COLUMNS = List.of(
             new Column("TABLE", Align.CUT),
             new Column("LAYOUT", Align.LEFT),
@@ -43,7 +43,7 @@ final class TableListCommand extends TableAction {
     }
 
     /** Counts the tables that the listing leaves out. */
-    private static final class LeftOut {
+    private static final class OmittedTableCounts {
         private int untagged;
         private int unread;
 
@@ -58,39 +58,39 @@ final class TableListCommand extends TableAction {
 
     @Override
     protected int run() {
-        LeftOut leftOut = new LeftOut();
+        OmittedTableCounts omitted = new OmittedTableCounts();
         try (DynamoTables tables = tables()) {
             if (format.json) {
-                JsonPrinter.printList(out(), "tables", list -> list(tables, entry -> list.accept(json(entry)), leftOut));
+                JsonPrinter.printList(out(), "tables", list -> list(tables, entry -> list.accept(json(entry)), omitted));
             } else {
                 TablePrinter table = new TablePrinter(COLUMNS, columns());
-                list(tables, entry -> table.add(out(), row(entry)), leftOut);
+                list(tables, entry -> table.add(out(), row(entry)), omitted);
                 if (!table.finish(out())) {
                     printError("there is no table" + (all ? "" : " with a tag of Claviger or lynk"));
                 }
             }
         }
-        tell(leftOut);
+        printOmitted(omitted);
         return 0;
     }
 
-    private void list(DynamoTables tables, Consumer<TableEntry> print, LeftOut leftOut) {
+    private void list(DynamoTables tables, Consumer<TableEntry> print, OmittedTableCounts omitted) {
         tables.forEach(entry -> {
             if (all || entry.layout().isPresent()) {
                 print.accept(entry);
             } else {
-                leftOut.count(entry);
+                omitted.count(entry);
             }
         });
     }
 
-    private void tell(LeftOut leftOut) {
+    private void printOmitted(OmittedTableCounts omitted) {
         out().flush();
-        if (leftOut.unread > 0) {
-            printError(LockFormatter.counted(leftOut.unread, "table")
+        if (omitted.unread > 0) {
+            printError(LockFormatter.counted(omitted.unread, "table")
                     + " not shown, because the tags cannot be read. --all lists all tables");
-        } else if (leftOut.untagged > 0) {
-            printError(LockFormatter.counted(leftOut.untagged, "table") + " without a tag not shown. --all lists all tables");
+        } else if (omitted.untagged > 0) {
+            printError(LockFormatter.counted(omitted.untagged, "table") + " without a tag not shown. --all lists all tables");
         }
     }
 
@@ -108,7 +108,7 @@ final class TableListCommand extends TableAction {
     private static JsonObject json(TableEntry entry) {
         JsonObject json = new JsonObject();
         json.addProperty("name", entry.name());
-        json.addProperty("layout", entry.layout().map(TableAction::word).orElse(null));
+        json.addProperty("layout", entry.layout().map(TableBaseCommand::word).orElse(null));
         json.addProperty("status", orNull(entry.status()));
         json.addProperty("deletion_protection", entry.guarded());
         json.addProperty("key", orNull(entry.key()));

@@ -1,6 +1,6 @@
 /**
  * {@code claviger table}: creates, lists and deletes tables in DynamoDB. Start with
- * {@link io.claviger.cli.table.TableAction}.
+ * {@link io.claviger.cli.table.TableBaseCommand}.
  *
  * <p>Internal; may change in any release.
  */

@@ -14,16 +14,16 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** Base class of the {@code claviger table} commands. Connects to DynamoDB. */
-abstract class TableAction extends CliCommand {
+abstract class TableBaseCommand extends CliCommand {
     /** The help pages of the commands share this line and the next one. */
     static final String CREDENTIALS = "The AWS credentials come from the usual places: variables, profile or role.";
 
     static final String EXIT_STATUS = "Exit status: 0 done, 1 refused or no such table, 125 no response from DynamoDB.";
 
     @OptionGroup
-    private final TableServiceOptions service = new TableServiceOptions();
+    private final DynamoEndpointOptions service = new DynamoEndpointOptions();
 
-    TableAction(CliContext context) {
+    TableBaseCommand(CliContext context) {
         super(context);
     }
 
@@ -68,6 +68,6 @@ abstract class TableAction extends CliCommand {
 
     /** Returns the name of the layout, or a hyphen if there is none. */
     static String shown(Optional<DynamoLayout> layout) {
-        return layout.map(TableAction::word).orElse("-");
+        return layout.map(TableBaseCommand::word).orElse("-");
     }
 }

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /** The options of every command for DynamoDB tables. */
 @HelpHeading(CommandHelp.CONNECTION)
-final class TableServiceOptions {
+final class DynamoEndpointOptions {
     @Option(
             name = "--region",
             label = "REGION",
