@@ -9,8 +9,8 @@ import io.claviger.cli.process.JvmExit;
 import io.claviger.cli.process.JvmNetworkProperties;
 import io.claviger.cli.process.SupervisorConnection;
 import io.claviger.cli.tcpnetlock.TcpnetlockServer;
-import io.claviger.cli.tcpnetlock.TnlClient;
-import io.claviger.cli.tcpnetlock.TnlDo;
+import io.claviger.cli.tcpnetlock.TcpnetlockClient;
+import io.claviger.cli.tcpnetlock.TcpnetlockDo;
 
 /**
  * Starts the programs of the distribution. The launcher passes the name that it was called by in the system property
@@ -32,11 +32,11 @@ public final class Main {
         switch (System.getProperty(ProgramName.PROPERTY, "claviger")) {
             case "tcpnetlock_do" -> {
                 useServicesOfTheJdkOnly();
-                TnlDo.main(args);
+                TcpnetlockDo.main(args);
             }
             case "tcpnetlock_client" -> {
                 useServicesOfTheJdkOnly();
-                TnlClient.main(args);
+                TcpnetlockClient.main(args);
             }
             case "ldlm-lock" -> LdlmLockCli.main(args);
             case "ldlm-server" -> System.exit(LdlmServer.run(args, System.getenv()));

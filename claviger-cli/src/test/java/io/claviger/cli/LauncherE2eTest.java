@@ -379,7 +379,7 @@ class LauncherE2eTest {
         Program.Result result = run(HOME, Map.of("CLAVIGER_JAVA_OPTS", "-Xlog:class+load"), "tcpnetlock_do", "--help")
                 .await();
         assertThat(result.out())
-                .contains("io.claviger.cli.tcpnetlock.TnlDo")
+                .contains("io.claviger.cli.tcpnetlock.TcpnetlockDo")
                 .doesNotContain("picocli", "io.netty", "org.slf4j", "ch.qos");
     }
 

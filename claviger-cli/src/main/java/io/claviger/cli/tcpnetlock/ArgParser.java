@@ -142,7 +142,7 @@ final class ArgParser {
 
     int port(String fallback) {
         long port = number("--port", fallback, 0);
-        if (port > Endpoint.MAX_PORT) {
+        if (port > ServerEndpoint.MAX_PORT) {
             throw error("argument --port: port must be 0-65535.");
         }
         return (int) port;

@@ -42,9 +42,9 @@ public final class TcpnetlockServer {
 
     /** Runs the server and returns the exit status. <b>Blocks</b> until the server ends. */
     public static int run(String[] args, Map<String, String> environment) {
-        ServerOptions options;
+        TcpnetlockServerOptions options;
         try {
-            options = ServerOptions.parse(args);
+            options = TcpnetlockServerOptions.parse(args);
         } catch (UsageException e) {
             return e.report(System.out, System.err);
         }
@@ -56,7 +56,7 @@ public final class TcpnetlockServer {
         return serve(options, LoggerFactory.getLogger(LOGGER));
     }
 
-    private static int serve(ServerOptions options, Logger log) {
+    private static int serve(TcpnetlockServerOptions options, Logger log) {
         String host = options.listen().isEmpty() ? ALL_INTERFACES : options.listen();
         try {
             if (!InetAddress.getByName(host).isLoopbackAddress()) {
@@ -79,7 +79,7 @@ public final class TcpnetlockServer {
         }
     }
 
-    private static void logStarted(ServerOptions options, ClavigerServer server, Logger log) {
+    private static void logStarted(TcpnetlockServerOptions options, ClavigerServer server, Logger log) {
         server.fronts()
                 .forEach(front -> log.info(
                         "Started server v{} listening on {}:{}",

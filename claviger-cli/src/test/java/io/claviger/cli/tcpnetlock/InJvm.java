@@ -14,22 +14,22 @@ import java.util.concurrent.LinkedBlockingQueue;
  */
 record InJvm(int status, String out, String err) {
     static InJvm tnlDo(Map<String, String> environment, String... args) throws InterruptedException {
-        return run(TnlDo::execute, new LinkedBlockingQueue<>(), environment, args);
+        return run(TcpnetlockDo::execute, new LinkedBlockingQueue<>(), environment, args);
     }
 
-    static InJvm tnlDo(BlockingQueue<Event> events, String... args) throws InterruptedException {
-        return run(TnlDo::execute, events, Map.of(), args);
+    static InJvm tnlDo(BlockingQueue<TcpnetlockEvent> events, String... args) throws InterruptedException {
+        return run(TcpnetlockDo::execute, events, Map.of(), args);
     }
 
     static InJvm tnlClient(Map<String, String> environment, String... args) throws InterruptedException {
-        return run(TnlClient::execute, new LinkedBlockingQueue<>(), environment, args);
+        return run(TcpnetlockClient::execute, new LinkedBlockingQueue<>(), environment, args);
     }
 
-    static InJvm tnlClient(BlockingQueue<Event> events, String... args) throws InterruptedException {
-        return run(TnlClient::execute, events, Map.of(), args);
+    static InJvm tnlClient(BlockingQueue<TcpnetlockEvent> events, String... args) throws InterruptedException {
+        return run(TcpnetlockClient::execute, events, Map.of(), args);
     }
 
-    private static InJvm run(Tool tool, BlockingQueue<Event> events, Map<String, String> environment, String... args)
+    private static InJvm run(TcpnetlockTool tool, BlockingQueue<TcpnetlockEvent> events, Map<String, String> environment, String... args)
             throws InterruptedException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();

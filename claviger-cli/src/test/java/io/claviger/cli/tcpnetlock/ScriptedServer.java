@@ -121,8 +121,8 @@ final class ScriptedServer implements AutoCloseable {
                     new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 record.add(number + ":" + line);
-                String answer = script.answer(number, line);
-                switch (answer) {
+                String response = script.answer(number, line);
+                switch (response) {
                     case SILENCE -> {}
                     case CLOSE -> {
                         return;
@@ -131,7 +131,7 @@ final class ScriptedServer implements AutoCloseable {
                         socket.setSoLinger(true, 0);
                         return;
                     }
-                    default -> socket.getOutputStream().write((answer + "\n").getBytes(StandardCharsets.UTF_8));
+                    default -> socket.getOutputStream().write((response + "\n").getBytes(StandardCharsets.UTF_8));
                 }
             }
             record.add(number + ":EOF");

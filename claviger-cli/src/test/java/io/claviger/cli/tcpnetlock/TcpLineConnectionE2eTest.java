@@ -17,15 +17,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class TextConnectionE2eTest {
+class TcpLineConnectionE2eTest {
     private static final long SHORT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final ServerSocket listener = listen();
-    private final TextConnection connection = TextConnection.open("127.0.0.1", listener.getLocalPort());
+    private final TcpLineConnection connection = TcpLineConnection.open("127.0.0.1", listener.getLocalPort());
     private final Socket peer = listener.accept();
 
-    TextConnectionE2eTest() throws IOException {}
+    TcpLineConnectionE2eTest() throws IOException {}
 
     private static ServerSocket listen() throws IOException {
         return new ServerSocket(0, 5, address(1));
@@ -83,7 +83,7 @@ class TextConnectionE2eTest {
 
     @Test
     void longestLineIsAccepted_aLongerOneIsNot() throws Exception {
-        String longest = "x".repeat(TextConnection.MAX_LINE_BYTES);
+        String longest = "x".repeat(TcpLineConnection.MAX_LINE_BYTES);
         peerSends(longest + "\n" + longest + "x\n");
         assertThat(connection.readLine(LONG_NANOS)).hasValue(longest);
         assertThatThrownBy(() -> connection.readLine(LONG_NANOS)).isInstanceOf(ProtocolException.class);
@@ -93,13 +93,13 @@ class TextConnectionE2eTest {
     void everyAddressIsTried() throws Exception {
         // The first address refuses connections, because the listener is bound to the second one only.
         InetAddress[] addresses = {address(2), address(1)};
-        try (TextConnection second = TextConnection.open(addresses, listener.getLocalPort());
+        try (TcpLineConnection second = TcpLineConnection.open(addresses, listener.getLocalPort());
                 Socket accepted = listener.accept()) {
             second.send("x");
             assertThat(accepted.getInputStream().read()).isEqualTo('x');
         }
         InetAddress[] wrong = {address(2), address(3)};
-        assertThatThrownBy(() -> TextConnection.open(wrong, listener.getLocalPort()))
+        assertThatThrownBy(() -> TcpLineConnection.open(wrong, listener.getLocalPort()))
                 .isInstanceOf(ConnectException.class)
                 .hasMessageContaining("refused");
     }

@@ -8,7 +8,7 @@ package io.claviger.cli.tcpnetlock;
  * @param info whether to log from INFO on
  * @param debug whether to log from DEBUG on; overrides {@code info}
  */
-record ServerOptions(String listen, int port, boolean info, boolean debug) {
+record TcpnetlockServerOptions(String listen, int port, boolean info, boolean debug) {
     private static final String USAGE = """
             usage: tcpnetlock_server [-h] [--listen LISTEN] [--port PORT] [--debug]
                                      [--info]
@@ -31,15 +31,15 @@ record ServerOptions(String listen, int port, boolean info, boolean debug) {
      *
      * @throws UsageException if the user asks for help, or an option, a value or an argument is wrong
      */
-    static ServerOptions parse(String... args) {
+    static TcpnetlockServerOptions parse(String... args) {
         ArgParser parser = new ArgParser("tcpnetlock_server", USAGE, HELP, 0)
                 .values("--listen", "--port")
                 .flags("--debug", "--info")
                 .parse(args);
-        int port = parser.port(Endpoint.DEFAULT_PORT);
+        int port = parser.port(ServerEndpoint.DEFAULT_PORT);
         parser.requireRecognized();
-        return new ServerOptions(
-                parser.value("--listen").orElse(Endpoint.DEFAULT_HOST),
+        return new TcpnetlockServerOptions(
+                parser.value("--listen").orElse(ServerEndpoint.DEFAULT_HOST),
                 port,
                 parser.has("--info"),
                 parser.has("--debug"));

@@ -9,7 +9,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /** A client program of tcpnetlock. It learns of signals, responses and a lost lock from one queue of events. */
 @FunctionalInterface
-interface Tool {
+interface TcpnetlockTool {
     /**
      * Runs the tool without ending the JVM. A command that it starts gets the streams of the JVM.
      *
@@ -22,7 +22,7 @@ interface Tool {
             Map<String, String> environment,
             PrintStream out,
             PrintStream err,
-            BlockingQueue<Event> events)
+            BlockingQueue<TcpnetlockEvent> events)
             throws InterruptedException;
 
     /** Like {@link #execute}, but prints the help or a usage error, and returns its status. */
@@ -31,7 +31,7 @@ interface Tool {
             Map<String, String> environment,
             PrintStream out,
             PrintStream err,
-            BlockingQueue<Event> events)
+            BlockingQueue<TcpnetlockEvent> events)
             throws InterruptedException {
         try {
             return execute(args, environment, out, err, events);
@@ -45,11 +45,11 @@ interface Tool {
      *
      * @param failureStatus the exit status after an unexpected exception
      */
-    static void runAndExit(Tool tool, String name, int failureStatus, String[] args) {
-        BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+    static void runAndExit(TcpnetlockTool tool, String name, int failureStatus, String[] args) {
+        BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
         int status;
         try {
-            Signals.handle(kind -> events.add(new Event.Signalled(kind)));
+            Signals.handle(kind -> events.add(new TcpnetlockEvent.SignalReceived(kind)));
             status = tool.run(args, System.getenv(), System.out, System.err, events);
         } catch (InterruptedException | RuntimeException e) {
             System.err.println("ERROR: " + name + " failed: " + e);

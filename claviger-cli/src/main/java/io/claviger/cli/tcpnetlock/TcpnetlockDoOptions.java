@@ -14,8 +14,8 @@ import java.util.Optional;
  * @param retries the number of further tries if the lock is not granted
  * @param keepAlive time between keep-alives; empty = none are sent
  */
-record DoOptions(
-        Endpoint server,
+record TcpnetlockDoOptions(
+        ServerEndpoint server,
         String lockName,
         List<String> command,
         boolean shell,
@@ -82,20 +82,20 @@ record DoOptions(
      *
      * @throws UsageException if the user asks for help, or the command line or the environment is wrong
      */
-    static DoOptions of(ArgParser args, Map<String, String> environment) {
+    static TcpnetlockDoOptions of(ArgParser args, Map<String, String> environment) {
         long retries = args.number("--retry", "0", 0);
         long retryWait = args.number("--retry-wait", "10", 0);
         // With 0, the tool would send keep-alives without a pause.
         long keepAlive = args.number("--keep-alive-secs", "15", 1);
         List<String> command = args.operands("command");
-        Endpoint server = Endpoint.of(args, environment);
+        ServerEndpoint server = ServerEndpoint.of(args, environment);
         boolean shell = args.has("--shell");
         if (shell && command.size() != 1) {
             throw args.error("When invoking with --shell, you should provide a SINGLE command. "
                     + "If you're having problems to achieve that, try wrapping it with quotes.");
         }
         requireRepresentable(command, args);
-        return new DoOptions(
+        return new TcpnetlockDoOptions(
                 server,
                 lockName(args, command),
                 command,
@@ -116,21 +116,21 @@ record DoOptions(
     private static String lockName(ArgParser args, List<String> command) {
         String name = args.value("--lock-name").orElse("");
         if (name.isEmpty()) {
-            String derived = Names.fromCommand(command);
+            String derived = TcpnetlockNameValidator.fromCommand(command);
             if (derived.isEmpty()) {
                 throw args.error("Couldn't create a lock name from the command. "
                         + "You must specify the lock name with --lock-name");
             }
             return derived;
         }
-        if (!Names.isLockName(name)) {
+        if (!TcpnetlockNameValidator.isLockName(name)) {
             throw args.error("Lock name is invalid: '" + OneLineEscaper.of(name) + "'");
         }
         return name;
     }
 
     /**
-     * Rejects arguments that Java could not decode and would pass on changed, for example as other file names.
+     * Rejects arguments that Java could not decode and would forward changed, for example as other file names.
      */
     private static void requireRepresentable(List<String> command, ArgParser args) {
         for (String word : command) {

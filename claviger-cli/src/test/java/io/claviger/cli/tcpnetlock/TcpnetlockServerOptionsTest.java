@@ -7,18 +7,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ServerOptionsTest {
+class TcpnetlockServerOptionsTest {
     @Test
     void defaults() {
-        assertThat(ServerOptions.parse()).isEqualTo(new ServerOptions("localhost", 7654, false, false));
+        assertThat(TcpnetlockServerOptions.parse()).isEqualTo(new TcpnetlockServerOptions("localhost", 7654, false, false));
     }
 
     @Test
     void everyOption_alsoAbbreviated() {
-        assertThat(ServerOptions.parse("--listen", "0.0.0.0", "--port=0", "--info", "--debug"))
-                .isEqualTo(new ServerOptions("0.0.0.0", 0, true, true));
-        assertThat(ServerOptions.parse("--l", "", "--p", "65535", "--d"))
-                .isEqualTo(new ServerOptions("", 65535, false, true));
+        assertThat(TcpnetlockServerOptions.parse("--listen", "0.0.0.0", "--port=0", "--info", "--debug"))
+                .isEqualTo(new TcpnetlockServerOptions("0.0.0.0", 0, true, true));
+        assertThat(TcpnetlockServerOptions.parse("--l", "", "--p", "65535", "--d"))
+                .isEqualTo(new TcpnetlockServerOptions("", 65535, false, true));
     }
 
     @ParameterizedTest
@@ -31,7 +31,7 @@ class ServerOptionsTest {
         "extra, unrecognized arguments: extra"
     })
     void wrongCommandLineIsNamed(String arg, String message) {
-        assertThatThrownBy(() -> ServerOptions.parse(arg))
+        assertThatThrownBy(() -> TcpnetlockServerOptions.parse(arg))
                 .isInstanceOf(UsageException.class)
                 .hasMessage("usage: tcpnetlock_server [-h] [--listen LISTEN] [--port PORT] [--debug]\n"
                         + "                         [--info]\n"
@@ -40,7 +40,7 @@ class ServerOptionsTest {
 
     @Test
     void help() {
-        assertThatThrownBy(() -> ServerOptions.parse("-h"))
+        assertThatThrownBy(() -> TcpnetlockServerOptions.parse("-h"))
                 .hasMessageContainingAll(
                         "usage: tcpnetlock_server",
                         "--listen LISTEN",

@@ -6,7 +6,7 @@ import java.io.PrintStream;
  * Writes to standard error as the original tools do: log lines {@code LEVEL:logger:message}, by default from WARNING
  * on, and plain lines for the user.
  */
-final class Console {
+final class StderrLogger {
     private enum Level {
         DEBUG,
         INFO,
@@ -17,16 +17,16 @@ final class Console {
     private final String logger;
     private final Level threshold;
 
-    private Console(PrintStream err, String logger, Level threshold) {
+    private StderrLogger(PrintStream err, String logger, Level threshold) {
         this.err = err;
         this.logger = logger;
         this.threshold = threshold;
     }
 
-    /** Creates a console. {@code --debug} and {@code --info} set its level; {@code --debug} wins. */
-    static Console of(PrintStream err, String logger, ArgParser args) {
+    /** Creates a logger. {@code --debug} and {@code --info} set its level; {@code --debug} wins. */
+    static StderrLogger of(PrintStream err, String logger, ArgParser args) {
         Level threshold = args.has("--debug") ? Level.DEBUG : args.has("--info") ? Level.INFO : Level.WARNING;
-        return new Console(err, logger, threshold);
+        return new StderrLogger(err, logger, threshold);
     }
 
     void debug(String message) {

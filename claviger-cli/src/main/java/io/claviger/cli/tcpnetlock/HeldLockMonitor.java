@@ -14,34 +14,34 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * A granted lock. While it is held, one thread reads the connection and sends the keep-alives. So the tool notices a
- * lost server at once. No other thread reads, so that no answer is taken for another.
+ * Monitors a granted lock. While it is held, one thread reads the connection and sends the keep-alives. So the tool
+ * notices a lost server at once. No other thread reads, so that no response is mistaken for another.
  *
  * <p>A Claviger server gets keep-alives in any case. If it is silent, another server may have taken over, and will free
  * the lock (S18). An original server has no successor, so its silence matters only with {@code --keep-alive}.
  *
- * <p>{@link #close} always frees the lock. {@link #release} frees it by name, and tells whether the server confirmed
+ * <p>{@link #close} always frees the lock. {@link #release} frees it by name, and reports whether the server confirmed
  * the release.
  */
-final class HeldLock implements AutoCloseable {
-    /** Limit for the answer to a keep-alive or to the release. */
-    static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+final class HeldLockMonitor implements AutoCloseable {
+    /** Limit for the response to a keep-alive or to the release. */
+    static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     /** The reason why a lock was lost. */
-    sealed interface Loss {
+    sealed interface LockLoss {
         String reason();
     }
 
-    /** The connection ended, or the server stopped answering. */
-    record Disconnected(String reason) implements Loss {}
+    /** The connection ended, or the server stopped responding. */
+    record Disconnected(String reason) implements LockLoss {}
 
     /** The server sent a line that a holder should not get. */
-    record UnexpectedAnswer(String reason) implements Loss {}
+    record UnexpectedResponse(String reason) implements LockLoss {}
 
-    private final TextConnection connection;
+    private final TcpLineConnection connection;
     private final boolean byClaviger;
     private final Optional<Duration> keepAlive;
-    private final Consumer<Loss> onLoss;
+    private final Consumer<LockLoss> onLoss;
 
     /**
      * Completed when the watching thread ends. The value is empty if the server confirmed the release, else it is the
@@ -51,18 +51,18 @@ final class HeldLock implements AutoCloseable {
 
     private volatile boolean releasing;
 
-    // Only the watching thread uses the next two fields. The first is the time at which it must act. The second tells
-    // whether it waits for the answer to a keep-alive.
+    // Only the watching thread uses the next two fields. The first is the time at which it must act. The second
+    // indicates whether it waits for the response to a keep-alive.
     private long dueNanos;
     private boolean awaitingAlive;
 
     /** When the newest request was sent. Only the watching thread uses it. */
     private long sentNanos;
 
-    private HeldLock(LockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<Loss> onLoss) {
+    private HeldLockMonitor(TcpnetlockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<LockLoss> onLoss) {
         this.connection = granted.connection();
         this.byClaviger = granted.byClaviger();
-        this.sentNanos = granted.askedNanos();
+        this.sentNanos = granted.requestedNanos();
         this.keepAlive = byClaviger
                 ? keepAlive.filter(time -> time.compareTo(PROBE_INTERVAL) < 0).or(() -> Optional.of(PROBE_INTERVAL))
                 : keepAlive;
@@ -72,11 +72,11 @@ final class HeldLock implements AutoCloseable {
     /**
      * Starts to watch the connection of a granted lock.
      *
-     * @param keepAlive time between an answer and the next keep-alive that the user has asked for; empty for none
+     * @param keepAlive time between a response and the next keep-alive that the user has asked for; empty for none
      * @param onLoss called by the watching thread, at most once, and not after the release has begun
      */
-    static HeldLock watch(LockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<Loss> onLoss) {
-        HeldLock lock = new HeldLock(granted, keepAlive, onLoss);
+    static HeldLockMonitor watch(TcpnetlockRequest.Granted granted, Optional<Duration> keepAlive, Consumer<LockLoss> onLoss) {
+        HeldLockMonitor lock = new HeldLockMonitor(granted, keepAlive, onLoss);
         Thread watcher = new Thread(lock::watch, "lock-watch");
         watcher.setDaemon(true);
         watcher.start();
@@ -86,7 +86,7 @@ final class HeldLock implements AutoCloseable {
     /**
      * Releases the lock and closes the connection.
      *
-     * <p><b>Blocks</b> up to {@link #ANSWER_TIMEOUT}.
+     * <p><b>Blocks</b> up to {@link #RESPONSE_TIMEOUT}.
      *
      * @return empty if the server confirmed the release, else the problem
      */
@@ -94,11 +94,11 @@ final class HeldLock implements AutoCloseable {
         releasing = true;
         try {
             connection.send("release");
-            return end.get(ANSWER_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+            return end.get(RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         } catch (TimeoutException | ExecutionException e) {
-            return Optional.of("no response within " + ANSWER_TIMEOUT.toSeconds() + " s");
+            return Optional.of("no response within " + RESPONSE_TIMEOUT.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Optional.of("interrupted");
@@ -141,14 +141,14 @@ final class HeldLock implements AutoCloseable {
             lost(new Disconnected("the server closed the connection"));
             return false;
         }
-        lost(new UnexpectedAnswer("unexpected response '" + OneLineEscaper.of(line.get()) + "'"));
+        lost(new UnexpectedResponse("unexpected response '" + OneLineEscaper.of(line.get()) + "'"));
         return false;
     }
 
     private void scheduleKeepAlive() {
         awaitingAlive = false;
         dueNanos = (byClaviger ? sentNanos : System.nanoTime())
-                + keepAlive.map(HeldLock::nanos).orElse(FAR_NANOS);
+                + keepAlive.map(HeldLockMonitor::nanos).orElse(FAR_NANOS);
     }
 
     private boolean keepAliveDue() throws IOException {
@@ -156,14 +156,14 @@ final class HeldLock implements AutoCloseable {
             lost(new Disconnected(
                     byClaviger
                             ? "no response for " + SILENCE_LIMIT.toSeconds() + " s"
-                            : "no response to a keep-alive within " + ANSWER_TIMEOUT.toSeconds() + " s"));
+                            : "no response to a keep-alive within " + RESPONSE_TIMEOUT.toSeconds() + " s"));
             return false;
         }
         if (keepAlive.isPresent()) {
             long now = System.nanoTime();
-            // After a pause of this process, the server still gets the time to answer.
+            // After a pause of this process, the server still gets the time to respond.
             long leftNanos = Math.max(sentNanos + SILENCE_LIMIT.toNanos() - now, PROBE_INTERVAL.toNanos());
-            dueNanos = now + (byClaviger ? leftNanos : ANSWER_TIMEOUT.toNanos());
+            dueNanos = now + (byClaviger ? leftNanos : RESPONSE_TIMEOUT.toNanos());
             sentNanos = now;
             awaitingAlive = true;
             connection.send(".keepalive");
@@ -180,7 +180,7 @@ final class HeldLock implements AutoCloseable {
         return duration.compareTo(Duration.ofNanos(FAR_NANOS)) < 0 ? duration.toNanos() : FAR_NANOS;
     }
 
-    private void lost(Loss loss) {
+    private void lost(LockLoss loss) {
         // release() reads the reason from this future. The callback is only for a loss before the release.
         end.complete(Optional.of(loss.reason()));
         if (!releasing) {

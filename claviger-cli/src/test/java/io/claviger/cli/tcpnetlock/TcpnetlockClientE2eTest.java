@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TnlClientE2eTest {
+class TcpnetlockClientE2eTest {
     private static final String LOST =
             "ERROR: Unexpected disconnection while holding the lock 'n'. Server was killed?\n";
 
@@ -62,8 +62,8 @@ class TnlClientE2eTest {
 
     @ParameterizedTest
     @CsvSource({"<close>, the server closed the connection", "bad-request, unexpected response 'bad-request'"})
-    void noProperAnswerIs4(String answer, String reason) throws Exception {
-        try (ScriptedServer server = new ScriptedServer((c, line) -> answer)) {
+    void noProperAnswerIs4(String response, String reason) throws Exception {
+        try (ScriptedServer server = new ScriptedServer((c, line) -> response)) {
             assertThat(run(server, "n"))
                     .isEqualTo(new InJvm(4, "", "ERROR: " + reason + ". Server: 'localhost:" + server.port() + "'\n"));
         }
@@ -99,7 +99,7 @@ class TnlClientE2eTest {
     void grantIsPrintedAtOnce_andClientIdSent() throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
                 ToolProcess tool = ToolProcess.start(
-                        directory, TnlClient.class, "--port", server.port(), "--client-id=me@here", "n")) {
+                        directory, TcpnetlockClient.class, "--port", server.port(), "--client-id=me@here", "n")) {
             tool.untilOutput("ok\n");
             assertThat(server.record()).containsExactly("1:lock,name:n,client-id:me@here,info:1");
             assertThat(tool.running()).isTrue();
@@ -113,7 +113,7 @@ class TnlClientE2eTest {
     void lostServerIs122_withAndWithoutKeepAlive(String how, String option) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
                 ToolProcess tool = ToolProcess.start(
-                        directory, TnlClient.class, "--port", server.port(), option, "--keep-alive-secs=3600", "n")) {
+                        directory, TcpnetlockClient.class, "--port", server.port(), option, "--keep-alive-secs=3600", "n")) {
             tool.untilOutput("ok\n");
             if (how.equals("close")) {
                 server.closeConnections();
@@ -142,7 +142,7 @@ class TnlClientE2eTest {
     @CsvSource({"TERM, 143, ''", "HUP, 129, ''", "INT, 4, 'Interrupted\n'"})
     void signalReleasesTheLock(String signal, int status, String text) throws Exception {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
-                ToolProcess tool = ToolProcess.start(directory, TnlClient.class, "--port", server.port(), "n")) {
+                ToolProcess tool = ToolProcess.start(directory, TcpnetlockClient.class, "--port", server.port(), "n")) {
             tool.untilOutput("ok\n");
             tool.signal(signal);
             assertThat(tool.status()).isEqualTo(status);
@@ -154,8 +154,8 @@ class TnlClientE2eTest {
     @Test
     void signalWhileTheServerIsSilentEndsAtOnce() throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
-            BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-            events.add(new Event.Signalled(Signals.Kind.TERM));
+            BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
+            events.add(new TcpnetlockEvent.SignalReceived(Signals.Kind.TERM));
             assertThat(InJvm.tnlClient(events, "--port", server.port(), "n")).isEqualTo(new InJvm(143, "", ""));
         }
     }

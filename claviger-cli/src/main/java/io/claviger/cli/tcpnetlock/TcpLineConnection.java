@@ -22,9 +22,9 @@ import jdk.net.ExtendedSocketOptions;
  * A connection that sends and receives lines of text. A thread may read while other threads send.
  *
  * <p>The operating system probes a silent peer. So even without traffic, the client notices a vanished machine within
- * {@link #PROBE_AFTER} plus {@link #PROBES} times {@link #PROBE_EVERY}.
+ * {@link #PROBE_AFTER} plus {@link #PROBES} times {@link #PROBE_INTERVAL}.
  */
-final class TextConnection implements Closeable {
+final class TcpLineConnection implements Closeable {
     /** Limit for each address of the host. */
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
@@ -32,7 +32,7 @@ final class TextConnection implements Closeable {
     static final int MAX_LINE_BYTES = 64 * 1024;
 
     static final Duration PROBE_AFTER = Duration.ofSeconds(15);
-    static final Duration PROBE_EVERY = Duration.ofSeconds(5);
+    static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
     static final int PROBES = 3;
 
     private final Socket socket;
@@ -42,7 +42,7 @@ final class TextConnection implements Closeable {
     private int chunkEnd;
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
 
-    private TextConnection(Socket socket) throws IOException {
+    private TcpLineConnection(Socket socket) throws IOException {
         this.socket = socket;
         this.in = socket.getInputStream();
     }
@@ -53,13 +53,13 @@ final class TextConnection implements Closeable {
      * <p><b>Blocks</b> for the name's resolution and up to {@link #CONNECT_TIMEOUT} for each address.
      *
      * @throws ConnectException if an address refuses and none accepts
-     * @throws IOException if the name does not resolve or no address answers
+     * @throws IOException if the name does not resolve or no address responds
      */
-    static TextConnection open(String host, int port) throws IOException {
+    static TcpLineConnection open(String host, int port) throws IOException {
         return open(InetAddress.getAllByName(host), port);
     }
 
-    static TextConnection open(InetAddress[] addresses, int port) throws IOException {
+    static TcpLineConnection open(InetAddress[] addresses, int port) throws IOException {
         IOException failure = new ConnectException("no address");
         boolean first = true;
         for (InetAddress address : addresses) {
@@ -76,16 +76,16 @@ final class TextConnection implements Closeable {
         throw failure;
     }
 
-    private static TextConnection connect(InetSocketAddress address) throws IOException {
+    private static TcpLineConnection connect(InetSocketAddress address) throws IOException {
         Socket socket = new Socket();
         try {
             socket.setTcpNoDelay(true);
             socket.setKeepAlive(true);
             setIfSupported(socket, ExtendedSocketOptions.TCP_KEEPIDLE, (int) PROBE_AFTER.toSeconds());
-            setIfSupported(socket, ExtendedSocketOptions.TCP_KEEPINTERVAL, (int) PROBE_EVERY.toSeconds());
+            setIfSupported(socket, ExtendedSocketOptions.TCP_KEEPINTERVAL, (int) PROBE_INTERVAL.toSeconds());
             setIfSupported(socket, ExtendedSocketOptions.TCP_KEEPCOUNT, PROBES);
             socket.connect(address, (int) CONNECT_TIMEOUT.toMillis());
-            return new TextConnection(socket);
+            return new TcpLineConnection(socket);
         } catch (IOException e) {
             socket.close();
             throw e;

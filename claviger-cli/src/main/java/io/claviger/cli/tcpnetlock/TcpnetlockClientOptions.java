@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param keepAlive time between keep-alives; empty = none are sent
  */
-record ClientOptions(Endpoint server, String lockName, Optional<Duration> keepAlive) {
+record TcpnetlockClientOptions(ServerEndpoint server, String lockName, Optional<Duration> keepAlive) {
     private static final String USAGE = """
             usage: tcpnetlock_client [-h] [--host HOST] [--port PORT]
                                      [--client-id CLIENT_ID] [--keep-alive]
@@ -54,12 +54,12 @@ record ClientOptions(Endpoint server, String lockName, Optional<Duration> keepAl
      *
      * @throws UsageException if the user asks for help, or the command line or the environment is wrong
      */
-    static ClientOptions of(ArgParser args, Map<String, String> environment) {
+    static TcpnetlockClientOptions of(ArgParser args, Map<String, String> environment) {
         // With 0, the tool would send keep-alives without a pause.
         long keepAlive = args.number("--keep-alive-secs", "15", 1);
         String lockName = args.operands("lock_name").get(0);
-        return new ClientOptions(
-                Endpoint.of(args, environment),
+        return new TcpnetlockClientOptions(
+                ServerEndpoint.of(args, environment),
                 lockName,
                 args.has("--keep-alive") ? Optional.of(Duration.ofSeconds(keepAlive)) : Optional.empty());
     }

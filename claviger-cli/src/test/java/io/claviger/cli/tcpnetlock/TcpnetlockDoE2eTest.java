@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("full") // starts programs in each test
-class TnlDoE2eTest {
+class TcpnetlockDoE2eTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
@@ -51,7 +51,7 @@ class TnlDoE2eTest {
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting);
                 ToolProcess tool = ToolProcess.start(
                         directory,
-                        TnlDo.class,
+                        TcpnetlockDo.class,
                         "--port",
                         server.port(),
                         "--shell",
@@ -215,8 +215,8 @@ class TnlDoE2eTest {
         "bad-request, unexpected response 'bad-request'",
         "'', unexpected response ''"
     })
-    void noProperAnswerIs125_inOneLine(String answer, String reason) throws Exception {
-        try (ScriptedServer server = new ScriptedServer((c, line) -> answer)) {
+    void noProperAnswerIs125_inOneLine(String response, String reason) throws Exception {
+        try (ScriptedServer server = new ScriptedServer((c, line) -> response)) {
             InJvm result = run(server, "true");
             assertThat(result.status()).isEqualTo(125);
             assertThat(result.err()).hasLineCount(1).contains(reason + ". Server: 'localhost:" + server.port() + "'");
@@ -303,9 +303,9 @@ class TnlDoE2eTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"<close>", "<reset>", "bad-action"})
-    void serverGoneAtTheReleaseDoesNotMaskTheStatus_andIsSaidInOneLine(String answer) throws Exception {
+    void serverGoneAtTheReleaseDoesNotMaskTheStatus_andIsSaidInOneLine(String response) throws Exception {
         try (ScriptedServer server =
-                new ScriptedServer((c, line) -> line.equals("release") ? answer : ScriptedServer.granting(c, line))) {
+                new ScriptedServer((c, line) -> line.equals("release") ? response : ScriptedServer.granting(c, line))) {
             InJvm result = run(server, "--lock-name=n", "--", "sh", "-c", "exit 5");
             assertThat(result.status()).isEqualTo(5);
             assertThat(result.err())

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("full") // starts programs in each test
-class TnlDoSignalsE2eTest {
+class TcpnetlockDoSignalsE2eTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
@@ -32,7 +32,7 @@ class TnlDoSignalsE2eTest {
 
     private ToolProcess start(ScriptedServer server, String script) throws Exception {
         return ToolProcess.start(
-                directory, TnlDo.class, "--port", server.port(), "--lock-name=n", "--", "sh", "-c", script);
+                directory, TcpnetlockDo.class, "--port", server.port(), "--lock-name=n", "--", "sh", "-c", script);
     }
 
     @ParameterizedTest
@@ -117,7 +117,7 @@ class TnlDoSignalsE2eTest {
             tool.signal("TERM");
 
             assertThat(tool.status()).isEqualTo(143);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(CommandRun.GRACE);
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(LockedCommandRunner.GRACE);
             assertThat(ToolProcess.survivors(pids)).isEmpty();
             assertThat(tool.err())
                     .startsWith("WARNING: still running 5 s after TERM, sending KILL: [")
@@ -130,14 +130,14 @@ class TnlDoSignalsE2eTest {
     @CsvSource({"TERM, 143", "INT, 124", "HUP, 129"})
     void signalToTheGroup_isOursToo_evenIfTheCommandEndsFirst(String signal, int status) throws Exception {
         TestProcesses.assumeNotIgnored(signal);
-        BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-        Console console = Console.of(System.err, "test", DoOptions.parser().parse(new String[] {"true"}));
+        BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
+        StderrLogger console = StderrLogger.of(System.err, "test", TcpnetlockDoOptions.parser().parse(new String[] {"true"}));
         List<String> command =
                 TestProcesses.withDefaultSignals(List.of("sh", "-c", "kill -" + signal + " $$; sleep 5"));
-        CommandRun run = CommandRun.start(command, "n", console, events);
+        LockedCommandRunner run = LockedCommandRunner.start(command, "n", console, events);
         ToolProcess.until("the command ended", () -> !events.isEmpty());
-        events.add(new Event.Signalled(Signals.Kind.valueOf(signal)));
-        assertThat(run.await()).isEqualTo(new CommandRun.Outcome(status, true));
+        events.add(new TcpnetlockEvent.SignalReceived(Signals.Kind.valueOf(signal)));
+        assertThat(run.await()).isEqualTo(new LockedCommandRunner.RunResult(status, true));
     }
 
     @Test
@@ -163,7 +163,7 @@ class TnlDoSignalsE2eTest {
         Path log = file("log");
         String script = "echo x >" + log + "; while [ -e " + log + " ]; do sleep 0.05; done; sleep 0.5";
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
-            String tool = ToolProcess.command(TnlDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
+            String tool = ToolProcess.command(TcpnetlockDo.class, "--port", server.port(), "--", "sh", "-c", script).stream()
                     .map(word -> "'" + word + "'")
                     .collect(Collectors.joining(" "));
             try (ToolProcess process =
@@ -182,7 +182,7 @@ class TnlDoSignalsE2eTest {
         try (ScriptedServer server = new ScriptedServer((c, line) -> "not-granted");
                 ToolProcess tool = ToolProcess.start(
                         directory,
-                        TnlDo.class,
+                        TcpnetlockDo.class,
                         "--info",
                         "--port",
                         server.port(),
@@ -199,8 +199,8 @@ class TnlDoSignalsE2eTest {
     @CsvSource({"TERM, 143", "INT, 124", "HUP, 129"})
     void signalWhileTheServerIsSilentEndsAtOnce(String signal, int status) throws Exception {
         try (ScriptedServer server = new ScriptedServer((c, line) -> ScriptedServer.SILENCE)) {
-            BlockingQueue<Event> events = new LinkedBlockingQueue<>();
-            events.add(new Event.Signalled(Signals.Kind.valueOf(signal)));
+            BlockingQueue<TcpnetlockEvent> events = new LinkedBlockingQueue<>();
+            events.add(new TcpnetlockEvent.SignalReceived(Signals.Kind.valueOf(signal)));
             InJvm result = InJvm.tnlDo(events, "--port", server.port(), "true");
             assertThat(result).isEqualTo(new InJvm(status, "", ""));
         }
@@ -217,7 +217,7 @@ class TnlDoSignalsE2eTest {
                         + "\nn=0; while [ $n -lt 10 ]; do sleep 0.1; n=$((n+1)); done; echo end >>" + log + "\n");
         try (ScriptedServer server = new ScriptedServer(ScriptedServer::granting)) {
             String tool = String.join(
-                    " ", ToolProcess.command(TnlDo.class, "--port", server.port(), "sh", command.toString()));
+                    " ", ToolProcess.command(TcpnetlockDo.class, "--port", server.port(), "sh", command.toString()));
             try (ToolProcess terminal =
                     ToolProcess.start(directory, List.of("/usr/bin/script", "-qec", "exec " + tool, "/dev/null"))) {
                 ToolProcess.until("the command runs", () -> Files.exists(log));

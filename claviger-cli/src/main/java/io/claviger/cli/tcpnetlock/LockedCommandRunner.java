@@ -11,14 +11,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A command that runs under a lock. It shares the standard streams, the process group and so the terminal of this
+ * Runs a command under a lock. The command shares the standard streams, the process group and so the terminal of this
  * process.
  *
  * <p>When the command must stop, the lock is released last. Before that, every process that the command started must
  * have ended. Any of them may still change the protected data. Only a command that ends by itself may leave processes
  * behind, as the start script of a daemon does.
  */
-final class CommandRun {
+final class LockedCommandRunner {
     /** Time between TERM and KILL for processes that must stop. */
     static final Duration GRACE = Duration.ofSeconds(5);
 
@@ -28,7 +28,7 @@ final class CommandRun {
     static final int INTERRUPTED = 124;
     static final int SERVER_LOST = 122;
 
-    private static final Duration LOOK_EVERY = Duration.ofMillis(50);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /**
      * A signal may reach both the command and this process. This process may notice it up to this much later than the
@@ -41,17 +41,17 @@ final class CommandRun {
      *
      * @param held whether the lock is still held, and must be released
      */
-    record Outcome(int status, boolean held) {}
+    record RunResult(int status, boolean held) {}
 
     private final LockedCommand command;
     private final String lockName;
-    private final Console console;
-    private final BlockingQueue<Event> events;
+    private final StderrLogger stderr;
+    private final BlockingQueue<TcpnetlockEvent> events;
 
-    private CommandRun(LockedCommand command, String lockName, Console console, BlockingQueue<Event> events) {
+    private LockedCommandRunner(LockedCommand command, String lockName, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events) {
         this.command = command;
         this.lockName = lockName;
-        this.console = console;
+        this.stderr = stderr;
         this.events = events;
     }
 
@@ -60,7 +60,7 @@ final class CommandRun {
      *
      * @throws CannotRunException if the operating system refuses to run the program
      */
-    static CommandRun start(List<String> command, String lockName, Console console, BlockingQueue<Event> events)
+    static LockedCommandRunner start(List<String> command, String lockName, StderrLogger stderr, BlockingQueue<TcpnetlockEvent> events)
             throws CannotRunException, InterruptedException {
         // The lock has no timeout: it ends with the connection.
         LockedCommand started = LockedCommand.start(new LockedCommand.LaunchSpec(
@@ -68,8 +68,8 @@ final class CommandRun {
                 environment -> {},
                 GRACE,
                 Optional::empty,
-                status -> events.add(new Event.CommandEnded(status))));
-        return new CommandRun(started, lockName, console, events);
+                status -> events.add(new TcpnetlockEvent.CommandEnded(status))));
+        return new LockedCommandRunner(started, lockName, stderr, events);
     }
 
     /**
@@ -79,24 +79,24 @@ final class CommandRun {
      * limited to {@link #GRACE} plus {@link #KILL_LIMIT}. The same limit applies to processes that a signalled command
      * leaves behind.
      */
-    Outcome await() throws InterruptedException {
-        Outcome outcome = handleEvents();
+    RunResult await() throws InterruptedException {
+        RunResult outcome = handleEvents();
         command.finish();
         return outcome;
     }
 
-    private Outcome handleEvents() throws InterruptedException {
+    private RunResult handleEvents() throws InterruptedException {
         boolean interrupted = false;
         while (true) {
-            Event event = events.take();
-            if (event instanceof Event.CommandEnded end) {
+            TcpnetlockEvent event = events.take();
+            if (event instanceof TcpnetlockEvent.CommandEnded end) {
                 return interrupted ? stopped(INTERRUPTED, false) : ended(end.status());
             }
-            if (event instanceof Event.Lost lost) {
+            if (event instanceof TcpnetlockEvent.LockLost lost) {
                 report(lost.loss());
                 return stopped(SERVER_LOST, true);
             }
-            if (event instanceof Event.Signalled signalled) {
+            if (event instanceof TcpnetlockEvent.SignalReceived signalled) {
                 Signals.Kind kind = signalled.signal();
                 command.forwardSignal(kind);
                 if (kind != Signals.Kind.INT) {
@@ -113,20 +113,20 @@ final class CommandRun {
      * Ctrl-C, reaches the command and this process at the same time. The event for the command's end may arrive before
      * the event for the signal.
      */
-    private Outcome ended(int status) throws InterruptedException {
+    private RunResult ended(int status) throws InterruptedException {
         if (LockedCommand.isSignalStatus(status)
-                && events.poll(OWN_SIGNAL_DELAY.toMillis(), TimeUnit.MILLISECONDS) instanceof Event.Signalled own) {
+                && events.poll(OWN_SIGNAL_DELAY.toMillis(), TimeUnit.MILLISECONDS) instanceof TcpnetlockEvent.SignalReceived own) {
             return stopped(
                     own.signal() == Signals.Kind.INT
                             ? INTERRUPTED
                             : own.signal().status(),
                     false);
         }
-        return command.endedByItself(status) ? new Outcome(status, true) : stopped(status, false);
+        return command.endedByItself(status) ? new RunResult(status, true) : stopped(status, false);
     }
 
-    private Outcome stopped(int status, boolean alreadyLost) throws InterruptedException {
-        return stop(alreadyLost) ? new Outcome(SERVER_LOST, false) : new Outcome(status, true);
+    private RunResult stopped(int status, boolean alreadyLost) throws InterruptedException {
+        return stop(alreadyLost) ? new RunResult(SERVER_LOST, false) : new RunResult(status, true);
     }
 
     /**
@@ -137,7 +137,7 @@ final class CommandRun {
      */
     private boolean stop(boolean alreadyLost) throws InterruptedException {
         boolean lost = alreadyLost;
-        ProcessTerminator stopper = new ProcessTerminator(GRACE, KILL_LIMIT, console::line);
+        ProcessTerminator terminator = new ProcessTerminator(GRACE, KILL_LIMIT, stderr::line);
         while (true) {
             // This check comes first. If the command has ended, the processes found below are those that it left
             // behind.
@@ -146,27 +146,27 @@ final class CommandRun {
             if (running.isEmpty()) {
                 return lost;
             }
-            if ((lost || commandEnded) && !stopper.step(running)) {
+            if ((lost || commandEnded) && !terminator.step(running)) {
                 return lost;
             }
-            Event event = events.poll(LOOK_EVERY.toMillis(), TimeUnit.MILLISECONDS);
-            if (event instanceof Event.Lost loss) {
+            TcpnetlockEvent event = events.poll(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            if (event instanceof TcpnetlockEvent.LockLost loss) {
                 report(loss.loss());
                 lost = true;
-            } else if (event instanceof Event.Signalled signalled) {
+            } else if (event instanceof TcpnetlockEvent.SignalReceived signalled) {
                 command.forwardSignal(signalled.signal());
             }
         }
     }
 
-    private void report(HeldLock.Loss loss) {
-        console.line(lost(lockName, loss) + ". Stopping the command.");
+    private void report(HeldLockMonitor.LockLoss loss) {
+        stderr.line(lost(lockName, loss) + ". Stopping the command.");
     }
 
     /** Returns the message about a lost lock, without the end of the sentence. */
-    static String lost(String lockName, HeldLock.Loss loss) {
-        return loss instanceof HeldLock.Disconnected
-                ? TnlClient.disconnected(lockName) + " (" + loss.reason() + ")"
+    static String lost(String lockName, HeldLockMonitor.LockLoss loss) {
+        return loss instanceof HeldLockMonitor.Disconnected
+                ? TcpnetlockClient.disconnected(lockName) + " (" + loss.reason() + ")"
                 : "ERROR: lost the lock '" + lockName + "': " + loss.reason();
     }
 }

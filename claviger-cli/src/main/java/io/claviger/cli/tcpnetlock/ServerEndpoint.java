@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param port 0 to {@link #MAX_PORT}
  * @param clientId a valid client id, if one is set
  */
-record Endpoint(String host, int port, Optional<String> clientId) {
+record ServerEndpoint(String host, int port, Optional<String> clientId) {
     static final int MAX_PORT = 65_535;
     static final String DEFAULT_HOST = "localhost";
     static final String DEFAULT_PORT = "7654";
@@ -22,15 +22,15 @@ record Endpoint(String host, int port, Optional<String> clientId) {
      * @throws UsageException if the port or the client id is invalid; an environment variable is not checked if an
      *     option overrides it
      */
-    static Endpoint of(ArgParser args, Map<String, String> environment) {
+    static ServerEndpoint of(ArgParser args, Map<String, String> environment) {
         int port = args.port(environment.getOrDefault("TCPNETLOCK_PORT", DEFAULT_PORT));
         String host = args.value("--host").orElse(environment.getOrDefault("TCPNETLOCK_HOST", DEFAULT_HOST));
         Optional<String> clientId =
                 args.value("--client-id").or(() -> Optional.ofNullable(environment.get("TCPNETLOCK_CLIENT_ID")));
-        clientId.filter(id -> !Names.isClientId(id)).ifPresent(id -> {
+        clientId.filter(id -> !TcpnetlockNameValidator.isClientId(id)).ifPresent(id -> {
             throw args.error("The provided client-id is not valid: '" + OneLineEscaper.of(id) + "'");
         });
-        return new Endpoint(host, port, clientId);
+        return new ServerEndpoint(host, port, clientId);
     }
 
     @Override

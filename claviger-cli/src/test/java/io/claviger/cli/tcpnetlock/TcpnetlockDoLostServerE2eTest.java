@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class TnlDoLostServerE2eTest {
+class TcpnetlockDoLostServerE2eTest {
     private static final String LOST = "ERROR: Unexpected disconnection while holding the lock 'n'. Server was killed?";
 
     @TempDir
@@ -24,7 +24,7 @@ class TnlDoLostServerE2eTest {
         System.arraycopy(options, 0, args, 0, options.length);
         String[] rest = {"--port", server.port(), "--lock-name=n", "--", "sh", "-c", script, "sh"};
         System.arraycopy(rest, 0, args, options.length, rest.length);
-        return ToolProcess.start(directory, TnlDo.class, args);
+        return ToolProcess.start(directory, TcpnetlockDo.class, args);
     }
 
     private Path pids() {
@@ -88,7 +88,7 @@ class TnlDoLostServerE2eTest {
             server.closeConnections();
 
             assertThat(tool.status()).isEqualTo(122);
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(CommandRun.GRACE);
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(LockedCommandRunner.GRACE);
             assertThat(ToolProcess.survivors(pids())).isEmpty();
         }
     }
@@ -114,7 +114,7 @@ class TnlDoLostServerE2eTest {
             String words = String.join(
                     "' '",
                     ToolProcess.command(
-                            TnlDo.class,
+                            TcpnetlockDo.class,
                             "--port",
                             inner.port(),
                             "--",
@@ -170,7 +170,7 @@ class TnlDoLostServerE2eTest {
 
     @Test
     void lossThatClavigerAnnouncesIsALostServer() throws Exception {
-        try (ScriptedServer server = new ScriptedServer(TnlDoLostServerE2eTest::asClaviger);
+        try (ScriptedServer server = new ScriptedServer(TcpnetlockDoLostServerE2eTest::asClaviger);
                 ToolProcess tool = start(server, familyOf("wait"))) {
             untilFamily(4);
             server.say("lost,name:n,token:7,reason:revoked");

@@ -6,16 +6,16 @@ import io.claviger.cli.process.Signals;
  * An event for a running tool. All events arrive in one queue, and one thread handles them. So they have one order, and
  * the threads share no state.
  */
-sealed interface Event {
+sealed interface TcpnetlockEvent {
     /** This tool got a signal. */
-    record Signalled(Signals.Kind signal) implements Event {}
+    record SignalReceived(Signals.Kind signal) implements TcpnetlockEvent {}
 
-    /** A request for the lock was answered, or failed. */
-    record Answered(LockRequest.Answer answer) implements Event {}
+    /** A request for the lock has got a response, or has failed. */
+    record RequestCompleted(TcpnetlockRequest.LockResult result) implements TcpnetlockEvent {}
 
     /** The lock was lost: it is no longer held, although this tool did not release it. */
-    record Lost(HeldLock.Loss loss) implements Event {}
+    record LockLost(HeldLockMonitor.LockLoss loss) implements TcpnetlockEvent {}
 
     /** The command ended. If signal n ended it, the status is 128 + n. */
-    record CommandEnded(int status) implements Event {}
+    record CommandEnded(int status) implements TcpnetlockEvent {}
 }

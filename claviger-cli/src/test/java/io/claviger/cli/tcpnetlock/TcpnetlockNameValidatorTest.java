@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class NamesTest {
+class TcpnetlockNameValidatorTest {
     /** The words of a command are separated by semicolons. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -25,36 +25,36 @@ class NamesTest {
                     ñ                             | ''
                     """)
     void nameIsDerivedFromTheCommand(String words, String name) {
-        assertThat(Names.fromCommand(List.of(words.split(";", -1)))).isEqualTo(name);
+        assertThat(TcpnetlockNameValidator.fromCommand(List.of(words.split(";", -1)))).isEqualTo(name);
     }
 
     @Test
     void onlySpacesSeparate_otherWhiteSpaceIsDropped() {
-        assertThat(Names.fromCommand(List.of("a\tb\nc"))).isEqualTo("abc");
-        assertThat(Names.fromCommand(List.of(""))).isEmpty();
+        assertThat(TcpnetlockNameValidator.fromCommand(List.of("a\tb\nc"))).isEqualTo("abc");
+        assertThat(TcpnetlockNameValidator.fromCommand(List.of(""))).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a", "A-b_9", "-", "_", "--x"})
     void lockName(String text) {
-        assertThat(Names.isLockName(text)).isTrue();
+        assertThat(TcpnetlockNameValidator.isLockName(text)).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "a.b", "a@b", "a:b", "a,b", "ñ", "a\n", "a\r", "\na", "a\u0085", "a\u2028", "٣"})
     void notALockName(String text) {
-        assertThat(Names.isLockName(text)).isFalse();
+        assertThat(TcpnetlockNameValidator.isLockName(text)).isFalse();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a", "me@host.example", "a-b_c.9"})
     void clientId(String text) {
-        assertThat(Names.isClientId(text)).isTrue();
+        assertThat(TcpnetlockNameValidator.isClientId(text)).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "a%b", "a\n", "a,b"})
     void notAClientId(String text) {
-        assertThat(Names.isClientId(text)).isFalse();
+        assertThat(TcpnetlockNameValidator.isClientId(text)).isFalse();
     }
 }
