@@ -48,62 +48,62 @@ public final class TopCommand extends AdminCommand {
                     Durations.format(interval) + " is too short. The minimum is " + Durations.format(MIN_INTERVAL));
         }
         Optional<Size> terminal = Terminal.size(context.environment());
-        BlockingQueue<Wake> wakes = new LinkedBlockingQueue<>();
+        BlockingQueue<TopLoopAction> actions = new LinkedBlockingQueue<>();
         try (RemoteAdmin admin = open()) {
             TopView view = new TopView(admin, serverOption(), Terminal.isAscii(context.environment()));
-            context.signals().accept(signal -> end(Wake.of(signal), wakes, admin));
+            context.signals().accept(signal -> end(TopLoopAction.of(signal), actions, admin));
             if (once) {
-                view.look();
-                Optional<Integer> signalled = await(wakes, interval);
-                view.look();
+                view.refresh();
+                Optional<Integer> signalled = await(actions, interval);
+                view.refresh();
                 print(view.lines(terminal.map(TopCommand::withPrompt).orElse(PRINTED), false));
                 return signalled.orElse(0);
             }
-            return terminal.isPresent() ? onScreen(view, admin, wakes) : printed(view, wakes, interval);
+            return terminal.isPresent() ? onScreen(view, admin, actions) : printed(view, actions, interval);
         }
     }
 
     /**
-     * Wakes the main thread. To end the command, also closes the client, because the main thread may wait for an
-     * answer.
+     * Wakes the main thread. To end the command, also closes the client, because the main thread may wait for a
+     * response.
      */
-    private static void end(Wake wake, BlockingQueue<Wake> wakes, RemoteAdmin admin) {
-        wakes.add(wake);
-        if (wake.status().isPresent()) {
+    private static void end(TopLoopAction action, BlockingQueue<TopLoopAction> actions, RemoteAdmin admin) {
+        actions.add(action);
+        if (action.status().isPresent()) {
             admin.close();
         }
     }
 
-    private int onScreen(TopView view, RemoteAdmin admin, BlockingQueue<Wake> wakes) throws InterruptedException {
+    private int onScreen(TopView view, RemoteAdmin admin, BlockingQueue<TopLoopAction> actions) throws InterruptedException {
         boolean coloured = context.environment().getOrDefault("NO_COLOR", "").isEmpty()
                 && !"dumb".equals(context.environment().get("TERM"));
-        try (TopScreen screen = new TopScreen(out(), coloured, () -> wakes.add(Wake.REDRAW))) {
-            TopKeys.read(key -> end(view.press(key), wakes, admin));
+        try (TopScreen screen = new TopScreen(out(), coloured, () -> actions.add(TopLoopAction.REDRAW))) {
+            TopKeyReader.read(key -> end(view.press(key), actions, admin));
             long next = System.nanoTime();
             while (true) {
                 if (next - System.nanoTime() <= 0) {
-                    look(view);
+                    refresh(view);
                     next = System.nanoTime() + interval.toNanos();
                 }
                 Size size = Terminal.size(context.environment()).orElse(PRINTED);
                 screen.show(view.lines(size, true), size.columns());
-                Wake wake = wakes.poll(next - System.nanoTime(), TimeUnit.NANOSECONDS);
-                if (wake != null && wake.status().isPresent()) {
-                    return wake.status().get();
+                TopLoopAction action = actions.poll(next - System.nanoTime(), TimeUnit.NANOSECONDS);
+                if (action != null && action.status().isPresent()) {
+                    return action.status().get();
                 }
-                next = wake != null && wake.look() ? System.nanoTime() : next;
+                next = action != null && action.refresh() ? System.nanoTime() : next;
             }
         }
     }
 
-    private int printed(TopView view, BlockingQueue<Wake> wakes, Duration time) throws InterruptedException {
-        look(view);
+    private int printed(TopView view, BlockingQueue<TopLoopAction> actions, Duration time) throws InterruptedException {
+        refresh(view);
         while (true) {
-            Optional<Integer> status = await(wakes, time);
+            Optional<Integer> status = await(actions, time);
             if (status.isPresent()) {
                 return status.get();
             }
-            look(view);
+            refresh(view);
             print(view.lines(PRINTED, false));
             out().println();
             if (out().checkError()) {
@@ -116,17 +116,17 @@ public final class TopCommand extends AdminCommand {
      * Refreshes the view. If the server is unavailable, the view stays and shows the problem, because the server may
      * come back.
      */
-    private static void look(TopView view) {
+    private static void refresh(TopView view) {
         try {
-            view.look();
-        } catch (UnavailableException away) {
-            view.away(String.valueOf(away.getMessage()));
+            view.refresh();
+        } catch (UnavailableException unavailable) {
+            view.markUnavailable(String.valueOf(unavailable.getMessage()));
         }
     }
 
-    private static Optional<Integer> await(BlockingQueue<Wake> wakes, Duration time) throws InterruptedException {
-        Wake wake = wakes.poll(time.toMillis(), TimeUnit.MILLISECONDS);
-        return wake == null ? Optional.empty() : wake.status();
+    private static Optional<Integer> await(BlockingQueue<TopLoopAction> actions, Duration time) throws InterruptedException {
+        TopLoopAction action = actions.poll(time.toMillis(), TimeUnit.MILLISECONDS);
+        return action == null ? Optional.empty() : action.status();
     }
 
     private static Size withPrompt(Size size) {

@@ -4,7 +4,7 @@ import io.claviger.cli.output.Terminal;
 import io.claviger.cli.output.TerminalText;
 import io.claviger.cli.process.Signals;
 import io.claviger.cli.top.TopView.Line;
-import io.claviger.cli.top.TopView.Part;
+import io.claviger.cli.top.TopView.LineStyle;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -87,9 +87,9 @@ final class TopScreen implements AutoCloseable {
     private String styled(Line line, int columns) {
         String text = line.text();
         if (!coloured) {
-            return line.part() == Part.SELECTED ? REVERSE + text + PLAIN : text;
+            return line.style() == LineStyle.SELECTED ? REVERSE + text + PLAIN : text;
         }
-        return switch (line.part()) {
+        return switch (line.style()) {
             case TITLE -> BOLD + text + PLAIN;
             case FIGURES -> CYAN + text + PLAIN;
             case TROUBLE, REVOKED -> RED + text + PLAIN;

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** The data that {@code top} shows about a server, as lines. One thread reads the data, another one handles keys. */
 final class TopView {
     /** The kind of a line, which decides its colour. */
-    enum Part {
+    enum LineStyle {
         TITLE,
         FIGURES,
         TROUBLE,
@@ -39,7 +39,7 @@ final class TopView {
         FOOTER
     }
 
-    record Line(Part part, String text) {}
+    record Line(LineStyle style, String text) {}
 
     /** The lines that are not locks. */
     private static final int OTHER_LINES = 7;
@@ -57,12 +57,12 @@ final class TopView {
     private final Deque<Double> commandRates = new ArrayDeque<>();
     private final Deque<Double> grantRates = new ArrayDeque<>();
     private @Nullable ServerStatus status;
-    private long lookedNanos;
-    private final TopList list = new TopList();
-    private volatile Optional<String> question = Optional.empty();
-    private List<String> answer = List.of();
+    private long refreshedNanos;
+    private final TopLockList list = new TopLockList();
+    private volatile Optional<String> explainedName = Optional.empty();
+    private List<String> explanation = List.of();
     private boolean partial;
-    private String trouble = "";
+    private String lastError = "";
 
     /** @param ascii whether the terminal shows ASCII only */
     TopView(RemoteAdmin admin, String serverOption, boolean ascii) {
@@ -72,22 +72,22 @@ final class TopView {
     }
 
     /**
-     * Reads the current state of the server. <b>Blocks</b> until the server answers.
+     * Reads the current state of the server. <b>Blocks</b> until the server responds.
      *
-     * @throws io.claviger.ClavigerException if the server does not answer
+     * @throws io.claviger.ClavigerException if the server does not respond
      */
-    void look() {
+    void refresh() {
         ServerStatus next = admin.status();
         long now = System.nanoTime();
         ServerStatus last = status;
         // After a restart of the server, the old counters cannot be compared.
         if (last != null && next.uptime().compareTo(last.uptime()) >= 0) {
-            double seconds = (now - lookedNanos) / 1e9;
+            double seconds = (now - refreshedNanos) / 1e9;
             keep(commandRates, (next.lastIndex() - last.lastIndex()) / seconds);
             keep(grantRates, (next.lastToken() - last.lastToken()) / seconds);
         }
         status = next;
-        lookedNanos = now;
+        refreshedNanos = now;
         LockPage page = admin.locks("", "", RemoteAdmin.MAX_PAGE);
         List<Lock> found = new ArrayList<>(page.locks());
         while (page.more() && found.size() < MAX_NAMES) {
@@ -95,38 +95,38 @@ final class TopView {
             found.addAll(page.locks());
         }
         partial = page.more();
-        Optional<String> asked = question;
-        List<String> reasons = asked.map(name -> admin.lock(name)
+        Optional<String> requestedName = explainedName;
+        List<String> reasons = requestedName.map(name -> admin.lock(name)
                         .map(report -> WhyLockedCommand.sentences(report, serverOption))
                         .orElseGet(() -> List.of(TerminalText.of(name) + " is free")))
                 .orElse(List.of());
         synchronized (this) {
             list.use(found);
-            answer = question.equals(asked) ? reasons : answer;
+            explanation = explainedName.equals(requestedName) ? reasons : explanation;
         }
-        trouble = "";
+        lastError = "";
     }
 
     /** Handles a key, and returns the next step. */
-    synchronized Wake press(int key) {
+    synchronized TopLoopAction press(int key) {
         if (key == 'q' && !list.isTyping()) {
-            return Wake.QUIT;
+            return TopLoopAction.QUIT;
         }
-        if (question.isPresent()) {
-            question = Optional.empty();
-            answer = List.of();
-        } else if (key == TopKeys.ENTER && !list.isTyping()) {
-            question = list.selectedLock().map(Lock::name);
-            return Wake.LOOK;
+        if (explainedName.isPresent()) {
+            explainedName = Optional.empty();
+            explanation = List.of();
+        } else if (key == TopKeyReader.ENTER && !list.isTyping()) {
+            explainedName = list.selectedLock().map(Lock::name);
+            return TopLoopAction.REFRESH;
         } else {
             list.press(key);
         }
-        return Wake.REDRAW;
+        return TopLoopAction.REDRAW;
     }
 
-    /** Records that the server did not answer. The view keeps the old data and shows the problem. */
-    void away(String problem) {
-        trouble = "NO RESPONSE, retrying: " + TerminalText.of(problem);
+    /** Records that the server did not respond. The view keeps the old data and shows the problem. */
+    void markUnavailable(String problem) {
+        lastError = "NO RESPONSE, retrying: " + TerminalText.of(problem);
     }
 
     /**
@@ -139,22 +139,22 @@ final class TopView {
         List<String> header = header(size.columns());
         for (int i = 0; i < header.size(); i++) {
             lines.add(new Line(
-                    i == 0 ? Part.TITLE : i == header.size() - 1 ? Part.TROUBLE : Part.FIGURES, header.get(i)));
+                    i == 0 ? LineStyle.TITLE : i == header.size() - 1 ? LineStyle.TROUBLE : LineStyle.FIGURES, header.get(i)));
         }
         int rows = Math.max(0, size.rows() - OTHER_LINES);
-        if (question.isPresent()) {
-            lines.add(new Line(Part.HEADER, "why " + TerminalText.of(question.get())));
-            answer.stream()
+        if (explainedName.isPresent()) {
+            lines.add(new Line(LineStyle.HEADER, "why " + TerminalText.of(explainedName.get())));
+            explanation.stream()
                     .flatMap(sentence -> TerminalText.wrap(sentence, size.columns()).stream())
                     .limit(rows)
-                    .forEach(text -> lines.add(new Line(Part.ROW, text)));
+                    .forEach(text -> lines.add(new Line(LineStyle.ROW, text)));
         } else {
             addTable(lines, size.columns(), rows, keys);
         }
-        lines.add(new Line(Part.FOOTER, footer(rows, keys)));
+        lines.add(new Line(LineStyle.FOOTER, footer(rows, keys)));
         return lines.stream()
                 .limit(size.rows())
-                .map(line -> new Line(line.part(), fit(line.text(), size)))
+                .map(line -> new Line(line.style(), fit(line.text(), size)))
                 .toList();
     }
 
@@ -164,18 +164,18 @@ final class TopView {
         TablePrinter table = ListLocksCommand.table(columns);
         visible.forEach(lock -> table.add(ListLocksCommand.row(lock)));
         List<String> texts = table.lines();
-        lines.add(new Line(Part.HEADER, texts.get(0)));
+        lines.add(new Line(LineStyle.HEADER, texts.get(0)));
         for (int i = 0; i < visible.size(); i++) {
             boolean isSelected = keys && first + i == list.selected();
-            lines.add(new Line(isSelected ? Part.SELECTED : part(visible.get(i)), texts.get(i + 1)));
+            lines.add(new Line(isSelected ? LineStyle.SELECTED : styleOf(visible.get(i)), texts.get(i + 1)));
         }
     }
 
-    private static Part part(Lock lock) {
+    private static LineStyle styleOf(Lock lock) {
         if (lock.holders().stream().anyMatch(Claim::revoked)) {
-            return Part.REVOKED;
+            return LineStyle.REVOKED;
         }
-        return lock.waiting() > 0 ? Part.WAITED_FOR : Part.ROW;
+        return lock.waiting() > 0 ? LineStyle.WAITED_FOR : LineStyle.ROW;
     }
 
     /** Cuts a line to the width of the terminal, and replaces characters that the terminal cannot show. */
@@ -187,7 +187,7 @@ final class TopView {
     private List<String> header(int columns) {
         ServerStatus now = status;
         if (now == null) {
-            return List.of("claviger " + admin.server(), "", "", "", trouble);
+            return List.of("claviger " + admin.server(), "", "", "", lastError);
         }
         String clock = LocalTime.now(ZoneId.systemDefault())
                 .truncatedTo(ChronoUnit.SECONDS)
@@ -202,11 +202,11 @@ final class TopView {
                 rate("commands/s", commandRates) + count("locks", now.locks()) + count("waiters", now.waiters()),
                 rate("grants/s", grantRates) + count("holders", now.holders()) + count("sessions", now.sessions()),
                 TerminalText.padRight("heap", 11) + gauge(now) + "   connections " + connections,
-                trouble);
+                lastError);
     }
 
     private String footer(int rows, boolean keys) {
-        if (question.isPresent()) {
+        if (explainedName.isPresent()) {
             return "q: quit   any other key: back";
         }
         if (list.isTyping()) {

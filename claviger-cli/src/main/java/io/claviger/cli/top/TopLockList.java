@@ -9,19 +9,19 @@ import java.util.List;
 import java.util.Optional;
 
 /** The locks in the table of {@code top}: their order, the filter, and the selected lock. */
-final class TopList {
+final class TopLockList {
     private static final Comparator<Lock> BY_NAME = Comparator.comparing(Lock::name);
     private static final Comparator<Lock> BY_TIME =
-            Comparator.comparing(TopList::longest).reversed().thenComparing(BY_NAME);
+            Comparator.comparing(TopLockList::maxHoldTime).reversed().thenComparing(BY_NAME);
 
     /** The orders of the locks. The key {@code s} selects the next one. */
-    private static final List<Order> ORDERS = List.of(
-            new Order(
+    private static final List<SortOrder> ORDERS = List.of(
+            new SortOrder(
                     "waiters", Comparator.comparingInt(Lock::waiting).reversed().thenComparing(BY_TIME)),
-            new Order("time", BY_TIME),
-            new Order("name", BY_NAME));
+            new SortOrder("time", BY_TIME),
+            new SortOrder("name", BY_NAME));
 
-    private record Order(String name, Comparator<Lock> comparator) {}
+    private record SortOrder(String name, Comparator<Lock> comparator) {}
 
     private List<Lock> all = List.of();
     private List<Lock> shown = List.of();
@@ -68,24 +68,24 @@ final class TopList {
     void press(int key) {
         if (typing) {
             type(key);
-        } else if (key == TopKeys.UP || key == TopKeys.DOWN) {
-            selected = Math.max(0, Math.min(shown.size() - 1, selected + (key == TopKeys.UP ? -1 : 1)));
+        } else if (key == TopKeyReader.UP || key == TopKeyReader.DOWN) {
+            selected = Math.max(0, Math.min(shown.size() - 1, selected + (key == TopKeyReader.UP ? -1 : 1)));
             return;
         } else if (key == 's') {
             order = (order + 1) % ORDERS.size();
         } else if (key == '/') {
             typing = true;
-        } else if (key == TopKeys.ESCAPE) {
+        } else if (key == TopKeyReader.ESCAPE) {
             filter = "";
         }
         arrange();
     }
 
     private void type(int key) {
-        if (key == TopKeys.ENTER || key == TopKeys.ESCAPE) {
+        if (key == TopKeyReader.ENTER || key == TopKeyReader.ESCAPE) {
             typing = false;
-            filter = key == TopKeys.ENTER ? filter : "";
-        } else if (key == TopKeys.DELETE || key == '\b') {
+            filter = key == TopKeyReader.ENTER ? filter : "";
+        } else if (key == TopKeyReader.DELETE || key == '\b') {
             filter = filter.isEmpty() ? "" : filter.substring(0, filter.offsetByCodePoints(filter.length(), -1));
         } else if (key >= ' ') {
             filter += (char) key;
@@ -104,7 +104,7 @@ final class TopList {
         selected = same >= 0 ? same : Math.max(0, Math.min(selected, shown.size() - 1));
     }
 
-    private static Duration longest(Lock lock) {
+    private static Duration maxHoldTime(Lock lock) {
         return lock.holders().stream()
                 .map(Claim::age)
                 .max(Comparator.naturalOrder())

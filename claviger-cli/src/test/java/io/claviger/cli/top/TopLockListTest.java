@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-class TopListTest {
+class TopLockListTest {
     @Test
     void sortsFiltersAndSelects() {
         Claim holder = new Claim(
@@ -25,20 +25,20 @@ class TopListTest {
                 false,
                 false,
                 Optional.empty());
-        TopList list = new TopList();
+        TopLockList list = new TopLockList();
         list.use(List.of(named("a", 0, holder), named("b", 7), named("c", 2, holder)));
         assertThat(list.shown()).extracting(Lock::name).containsExactly("b", "c", "a");
-        list.press(TopKeys.DOWN);
+        list.press(TopKeyReader.DOWN);
         list.press('s');
         assertThat(list.shown()).extracting(Lock::name).containsExactly("a", "c", "b");
         assertThat(list.selectedLock()).map(Lock::name).contains("c");
         "/batch".chars().forEach(list::press);
         assertThat(list.isTyping()).isTrue();
-        list.press(TopKeys.ENTER);
+        list.press(TopKeyReader.ENTER);
         assertThat(list.shown()).extracting(Lock::name).containsExactly("a", "c");
         list.use(List.of());
         assertThat(list.selectedLock()).isEmpty();
-        list.press(TopKeys.ESCAPE);
+        list.press(TopKeyReader.ESCAPE);
         list.use(List.of(named("d", 0)));
         assertThat(list.selectedLock()).map(Lock::name).contains("d");
     }

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.IntConsumer;
 
 /** Reads keys from the terminal. A key is its character, or one of the constants. */
-final class TopKeys {
+final class TopKeyReader {
     static final int ENTER = '\n';
     static final int ESCAPE = 0x1b;
     static final int DELETE = 0x7f;
@@ -20,7 +20,7 @@ final class TopKeys {
 
     private static final String TTY = "/dev/tty";
 
-    private TopKeys() {}
+    private TopKeyReader() {}
 
     /** Reads keys in a thread of its own until the process ends. */
     static void read(IntConsumer keys) {
