@@ -62,12 +62,12 @@ public final class WatchCommand extends CliCommand {
     /** How long a watch may take beyond {@code --wait} to become current again, as in an election. */
     private static final Duration RECOVERY_TIME = Duration.ofSeconds(2);
 
-    /** How often the command asks whether its watch is current. */
-    private static final Duration LOOK_EVERY = Duration.ofMillis(50);
+    /** How often the command checks whether its watch is current. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /** A variable such as CLAVIGER_WAIT is meant for other commands, and must not end a watch. */
     @CommandLineOnly
-    static final class Asked {
+    static final class WatchTargetOptions {
         @Option(name = "--records", description = "watch records instead of locks")
         boolean records;
 
@@ -84,7 +84,7 @@ public final class WatchCommand extends CliCommand {
     }
 
     @OptionGroup
-    private final Asked asked = new Asked();
+    private final WatchTargetOptions target = new WatchTargetOptions();
 
     @Option(name = "--json", description = "print one JSON document for each event")
     private boolean json;
@@ -113,16 +113,16 @@ public final class WatchCommand extends CliCommand {
     @Override
     protected int run() throws InterruptedException {
         String subject = subject();
-        ConnectionSettings place = ConnectionSettings.of(connection, name());
-        try (LockClient client = context.clientFactory().openReader(place)) {
-            return follow(client, place, subject);
+        ConnectionSettings settings = ConnectionSettings.of(connection, name());
+        try (LockClient client = context.clientFactory().openReader(settings)) {
+            return follow(client, settings, subject);
         } catch (ExecutionException failed) {
             if (failed.getCause() instanceof RejectedException refusal) {
                 printError(TerminalText.of(String.valueOf(refusal.getMessage())));
                 return ExitCodes.of(refusal);
             } else if (failed.getCause() instanceof UnsupportedOperationException
                     || failed.getCause() instanceof IllegalArgumentException) {
-                throw place.backend()
+                throw settings.backend()
                         .badUrl("does not support this: " + failed.getCause().getMessage());
             }
             throw UserCallbacks.thrown(failed);
@@ -130,81 +130,81 @@ public final class WatchCommand extends CliCommand {
     }
 
     @SuppressWarnings("try") // The warnings and the reader only need to be closed.
-    private int follow(LockClient client, ConnectionSettings place, String subject)
+    private int follow(LockClient client, ConnectionSettings settings, String subject)
             throws InterruptedException, ExecutionException {
-        Optional<String> prefix = Optional.ofNullable(place.backend().isTable() ? null : asked.prefix);
-        Optional<UntilFree> until = Optional.ofNullable(asked.until).map(free -> new UntilFree(client, prefix));
-        try (WatchWarnings warnings = WatchWarnings.to(line -> printError(TerminalText.of(line)));
+        Optional<String> prefix = Optional.ofNullable(settings.backend().isTable() ? null : target.prefix);
+        Optional<UntilFreeCondition> until = Optional.ofNullable(target.until).map(free -> new UntilFreeCondition(client, prefix));
+        try (WatchLogHandler warnings = WatchLogHandler.to(line -> printError(TerminalText.of(line)));
                 Watch watch =
-                        asked.records ? watchRecords(client, place, subject) : watchLocks(client, subject, until)) {
+                        target.records ? watchRecords(client, settings, subject) : watchLocks(client, subject, until)) {
             started.complete(watch);
             context.signals().accept(signal -> status.complete(until.isEmpty() ? 0 : signal.status()));
             var unused = watch.ended().exceptionally(failure -> {
                 status.completeExceptionally(failure);
                 return null;
             });
-            try (OutputReader reader = OutputReader.whenGone(context, this::outputEnded)) {
-                return await(place, watch, until);
+            try (BrokenPipeDetector reader = BrokenPipeDetector.whenClosed(context, this::outputEnded)) {
+                return await(settings, watch, until);
             }
         }
     }
 
     /** Checks the options, and returns the name or the prefix. */
     private String subject() {
-        String subject = asked.prefix == null ? name : asked.prefix;
-        if (subject == null || (name != null && asked.prefix != null)) {
+        String subject = target.prefix == null ? name : target.prefix;
+        if (subject == null || (name != null && target.prefix != null)) {
             throw new BadOptionException("give either a NAME or --prefix PREFIX. For all names, use --prefix ''");
         }
-        if (asked.until != null && !asked.until.equalsIgnoreCase(FREE)) {
+        if (target.until != null && !target.until.equalsIgnoreCase(FREE)) {
             throw new BadOptionException(
-                    "--until", LockFormatter.quoted(asked.until) + " is unknown. Use --until free, and --wait for a time");
+                    "--until", LockFormatter.quoted(target.until) + " is unknown. Use --until free, and --wait for a time");
         }
-        if (asked.until != null && asked.records) {
+        if (target.until != null && target.records) {
             throw new BadOptionException("--until free is for locks. Remove it or --records");
         }
-        if (asked.records) {
-            return asked.prefix == null ? KvArgumentValidator.key(subject) : KvArgumentValidator.prefix(subject);
+        if (target.records) {
+            return target.prefix == null ? KvArgumentValidator.key(subject) : KvArgumentValidator.prefix(subject);
         }
-        if (asked.prefix == null || !subject.isEmpty()) {
+        if (target.prefix == null || !subject.isEmpty()) {
             LockNameValidator.check(List.of(subject));
         }
         return subject;
     }
 
-    private Watch watchLocks(LockClient client, String subject, Optional<UntilFree> until) {
-        ChangeLines lines = lines(subject);
+    private Watch watchLocks(LockClient client, String subject, Optional<UntilFreeCondition> until) {
+        WatchTextFormatter lines = lines(subject);
         Consumer<LockChange> listener = change -> {
             checkFirst(
                     subject,
                     change instanceof LockChange.Snapshot all && all.holders().isEmpty());
-            // A refusal must come before the line that says "free".
+            // A refusal must come before the line that reports "free".
             until.ifPresent(free -> free.checkRoles(change, started.join()));
-            print(json ? List.of(JsonPrinter.text(ChangeDocuments.of(change))) : lines.of(change));
+            print(json ? List.of(JsonPrinter.text(WatchJsonFormatter.of(change))) : lines.of(change));
             if (until.isPresent() && until.get().isReachedBy(change, started.join())) {
                 status.complete(0);
             }
         };
-        return asked.prefix == null ? client.watch(subject, listener) : client.watchPrefix(subject, listener);
+        return target.prefix == null ? client.watch(subject, listener) : client.watchPrefix(subject, listener);
     }
 
-    private Watch watchRecords(LockClient client, ConnectionSettings place, String subject) {
+    private Watch watchRecords(LockClient client, ConnectionSettings settings, String subject) {
         if (!client.capabilities().contains(Capability.KEY_VALUE)) {
-            throw place.backend().noRecords();
+            throw settings.backend().noRecords();
         }
-        ChangeLines lines = lines(subject);
+        WatchTextFormatter lines = lines(subject);
         Consumer<RecordChange> listener = change -> {
             checkFirst(
                     subject,
                     change instanceof RecordChange.Snapshot all && all.entries().isEmpty());
-            print(json ? List.of(JsonPrinter.text(ChangeDocuments.of(change))) : lines.of(change));
+            print(json ? List.of(JsonPrinter.text(WatchJsonFormatter.of(change))) : lines.of(change));
         };
-        return asked.prefix == null
+        return target.prefix == null
                 ? client.keyValues().watch(subject, listener)
                 : client.keyValues().watchPrefix(subject, listener);
     }
 
-    private ChangeLines lines(String subject) {
-        return new ChangeLines(asked.prefix == null ? subject : subject + "*");
+    private WatchTextFormatter lines(String subject) {
+        return new WatchTextFormatter(target.prefix == null ? subject : subject + "*");
     }
 
     /** Refuses a name that looks like a mistake, unless it exists. Its watch would be silent, and its lock always free. */
@@ -239,30 +239,30 @@ public final class WatchCommand extends CliCommand {
 
     private void outputEnded() {
         // With --until, the status 0 must mean that the lock is free, even if nothing reads the output.
-        if (asked.until == null) {
+        if (target.until == null) {
             status.complete(0);
         }
     }
 
-    private int await(ConnectionSettings place, Watch watch, Optional<UntilFree> until)
+    private int await(ConnectionSettings settings, Watch watch, Optional<UntilFreeCondition> until)
             throws InterruptedException, ExecutionException {
         long startNanos = System.nanoTime();
-        while (!isDoneWithin(status, LOOK_EVERY)) {
+        while (!isDoneWithin(status, POLL_INTERVAL)) {
             boolean isCurrent = watch.isCurrent();
-            Optional<Duration> late = asked.limit
+            Optional<Duration> late = target.limit
                     .map(Duration.ofNanos(System.nanoTime() - startNanos)::minus)
                     .filter(time -> !time.isNegative());
             if (until.isPresent() && until.get().isReached(watch)) {
                 status.complete(0);
             } else if (late.isPresent() && isCurrent) {
                 if (status.complete(until.isEmpty() ? 0 : NOTHING) && until.isPresent()) {
-                    printError("not free after " + Durations.format(asked.limit.orElseThrow()));
+                    printError("not free after " + Durations.format(target.limit.orElseThrow()));
                 }
             } else if (late.isPresent() && late.get().compareTo(hasBegun ? RECOVERY_TIME : SNAPSHOT_TIME) > 0) {
                 throw new UnavailableException((hasBegun
                                 ? "the watch is interrupted, so changes may be missing"
                                 : "the state could not be read in time")
-                        + (place.backend().isTable() ? "" : ". Check the connection with: claviger doctor"));
+                        + (settings.backend().isTable() ? "" : ". Check the connection with: claviger doctor"));
             }
         }
         return status.get();

@@ -13,8 +13,11 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Decides for {@code --until free}. Hidden locks never count as free, and neither does a state that may be outdated (W6, W8). */
-final class UntilFree {
+/**
+ * Decides when the condition {@code --until free} is met. Hidden locks never count as free, and neither does a state
+ * that may be outdated (W6, W8).
+ */
+final class UntilFreeCondition {
     /** No pattern of the access file has a {@code *} before its end. So only a pattern for the whole prefix matches this name. */
     private static final String ANY_NAME = "*?";
 
@@ -27,13 +30,13 @@ final class UntilFree {
     private volatile boolean isFree;
 
     /** @param prefix empty if one lock is watched, or if the backend has no roles */
-    UntilFree(LockClient client, Optional<String> prefix) {
+    UntilFreeCondition(LockClient client, Optional<String> prefix) {
         this.client = client;
         this.prefix = prefix;
     }
 
     /**
-     * Checks that no lock is hidden from an event. <b>Blocks</b> for a question to the server.
+     * Checks that no lock is hidden from an event. <b>Blocks</b> for a query to the server.
      *
      * @throws RejectedException if the identity may not see the whole prefix
      */
@@ -41,7 +44,7 @@ final class UntilFree {
         if (watch.isPartial()) {
             throw hidden();
         }
-        // Servers before 0.3.0 do not say that they hide names. Each change of the roles gives a snapshot.
+        // Servers before 0.3.0 do not report that they hide names. Each change of the roles gives a snapshot.
         if (change instanceof LockChange.Snapshot && prefix.isPresent()) {
             String name = prefix.get() + ANY_NAME;
             try {

@@ -11,8 +11,8 @@ import java.time.Instant;
 import java.util.Locale;
 
 /** Writes the events of a watch as JSON. */
-final class ChangeDocuments {
-    private ChangeDocuments() {}
+final class WatchJsonFormatter {
+    private WatchJsonFormatter() {}
 
     static JsonObject of(LockChange change) {
         if (change instanceof LockChange.Granted granted) {
@@ -39,10 +39,10 @@ final class ChangeDocuments {
             json.asMap().putAll(KvRecordJson.entry(put.entry()).asMap());
             return json;
         }
-        if (change instanceof RecordChange.Removed gone) {
+        if (change instanceof RecordChange.Removed removed) {
             JsonObject json = event("removed");
-            json.addProperty("key", gone.key());
-            json.addProperty("cause", gone.expired() ? "expired" : "deleted");
+            json.addProperty("key", removed.key());
+            json.addProperty("cause", removed.expired() ? "expired" : "deleted");
             return json;
         }
         JsonArray all = new JsonArray();

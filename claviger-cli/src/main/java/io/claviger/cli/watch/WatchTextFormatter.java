@@ -21,11 +21,11 @@ import java.util.stream.Stream;
  *
  * @param subject the watched name, or a prefix and {@code *}
  */
-record ChangeLines(String subject) {
+record WatchTextFormatter(String subject) {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
     private static final int EVENT_COLUMNS = 8;
-    private static final int LONGEST_VALUE = 60;
+    private static final int MAX_VALUE_LENGTH = 60;
 
     List<String> of(LockChange change) {
         if (change instanceof LockChange.Granted granted) {
@@ -47,8 +47,8 @@ record ChangeLines(String subject) {
         if (change instanceof RecordChange.Put put) {
             return List.of(entry("put", put.entry()));
         }
-        if (change instanceof RecordChange.Removed gone) {
-            return List.of(line(gone.expired() ? "expired" : "deleted", gone.key()));
+        if (change instanceof RecordChange.Removed removed) {
+            return List.of(line(removed.expired() ? "expired" : "deleted", removed.key()));
         }
         List<Entry> entries = ((RecordChange.Snapshot) change).entries();
         return Stream.concat(
@@ -81,7 +81,7 @@ record ChangeLines(String subject) {
                 event,
                 entry.key(),
                 "version " + entry.version(),
-                text == null ? "(binary)" : TerminalText.cut(text, LONGEST_VALUE));
+                text == null ? "(binary)" : TerminalText.cut(text, MAX_VALUE_LENGTH));
     }
 
     private static String line(String event, String... details) {

@@ -7,16 +7,16 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /** Turns the log of watches into lines of the command, until it is closed. The command reports a watch's failure itself. */
-final class WatchWarnings extends Handler implements AutoCloseable {
+final class WatchLogHandler extends Handler implements AutoCloseable {
     private final Logger logger = Logger.getLogger(WatchLog.NAME);
     private final Consumer<String> lines;
 
-    private WatchWarnings(Consumer<String> lines) {
+    private WatchLogHandler(Consumer<String> lines) {
         this.lines = lines;
     }
 
-    static WatchWarnings to(Consumer<String> lines) {
-        WatchWarnings warnings = new WatchWarnings(lines);
+    static WatchLogHandler to(Consumer<String> lines) {
+        WatchLogHandler warnings = new WatchLogHandler(lines);
         warnings.logger.setUseParentHandlers(false);
         warnings.logger.addHandler(warnings);
         return warnings;
