@@ -216,7 +216,7 @@
                 <exclude>io/claviger/client/RemoteBackendProvider.java</exclude>
                 <exclude>io/claviger/client/CommandExit.java</exclude>
                 <exclude>io/claviger/client/Connector.java</exclude>
-                <exclude>io/claviger/client/ConnectorClients.java</exclude>
+                <exclude>io/claviger/client/ConnectorClientFactory.java</exclude>
                 <exclude>io/claviger/postgresql/PostgresBackendProvider.java</exclude>
                 <exclude>io/claviger/postgresql/HostAddressFactory.java</exclude>
                 <exclude>io/claviger/postgresql/LibpqSslFactory.java</exclude>

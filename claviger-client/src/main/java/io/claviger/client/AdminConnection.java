@@ -25,11 +25,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * An administrator's connection to a server. It sends requests and receives their responses without a session. Thread-safe.
  *
- * <p>A client with several servers tells a frozen one from a slow one as {@link Pings} describes. Here the waiting caller counts the ticks.
+ * <p>A client with several servers distinguishes a frozen server from a slow one, as {@link ServerPingMonitor}
+ * describes. Here the waiting caller counts the ticks.
  */
 final class AdminConnection implements Connector.Listener {
-    /** The limit for a ping that lets the caller wait for a silent server, too. */
-    static final long NO_PING_LIMIT = Long.MAX_VALUE;
+    /** Disables the ping timeout, so that the caller also waits for a silent server. */
+    static final long NO_PING_TIMEOUT = Long.MAX_VALUE;
 
     private static final long POLL_NANOS = 1_000_000_000L;
 
@@ -44,7 +45,7 @@ final class AdminConnection implements Connector.Listener {
     private volatile Connector.@Nullable Stream stream;
     private long frames;
     private final AtomicLong framesReceived = new AtomicLong();
-    private volatile boolean answersPings;
+    private volatile boolean respondsToPings;
     private List<Response.Node> nodes = List.of();
     private volatile @Nullable Ending ending;
 
@@ -56,11 +57,11 @@ final class AdminConnection implements Connector.Listener {
     private AdminConnection(Connector connector, ServerAddress server) {
         this.connector = connector;
         this.server = server;
-        this.accepted = new AnswerFuture<>(connector);
+        this.accepted = new ResponseFuture<>(connector);
     }
 
     /** Thrown if the server closed the connection or cannot be reached. */
-    static final class EndedException extends Exception {
+    static final class ConnectionEndedException extends Exception {
         private static final long serialVersionUID = 1L;
         private final transient Ending ending;
 
@@ -69,11 +70,11 @@ final class AdminConnection implements Connector.Listener {
 
         private final boolean silent;
 
-        EndedException(Ending ending) {
+        ConnectionEndedException(Ending ending) {
             this(ending, List.of(), false);
         }
 
-        EndedException(Ending ending, List<Response.Node> nodes, boolean silent) {
+        ConnectionEndedException(Ending ending, List<Response.Node> nodes, boolean silent) {
             super(ending.message(), null, false, false);
             this.ending = ending;
             this.nodes = nodes;
@@ -92,20 +93,20 @@ final class AdminConnection implements Connector.Listener {
             return silent;
         }
 
-        ClavigerException toUser() {
-            return NodesSeen.attach(ending.toException(), nodes);
+        ClavigerException toUserException() {
+            return NodeListCarrierException.attach(ending.toException(), nodes);
         }
     }
 
     /**
      * Connects to a server.
      *
-     * @param limitNanos the timeout until the port accepts the connection; the first response may take longer
-     * @param pingNanos the timeout until the server shows that it runs
+     * @param timeoutNanos the timeout until the port accepts the connection; the first response may take longer
+     * @param pingTimeoutNanos the timeout until the server shows that it runs
      */
     static AdminConnection open(
-            Connector connector, ServerAddress server, ClientSettings settings, long limitNanos, long pingNanos)
-            throws EndedException {
+            Connector connector, ServerAddress server, ClientSettings settings, long timeoutNanos, long pingTimeoutNanos)
+            throws ConnectionEndedException {
         AdminConnection connection = new AdminConnection(connector, server);
         connector.execute(() -> {
             connection.stream = connector.open(server, connection);
@@ -116,41 +117,41 @@ final class AdminConnection implements Connector.Listener {
             }
         });
         try {
-            connection.awaitAcceptance(limitNanos, pingNanos);
+            connection.awaitAcceptance(timeoutNanos, pingTimeoutNanos);
             return connection;
-        } catch (EndedException failed) {
+        } catch (ConnectionEndedException failed) {
             connection.close();
             throw failed;
         }
     }
 
-    private void awaitAcceptance(long connectNanos, long pingNanos) throws EndedException {
-        long patient = connectNanos * ClientSettings.FIRST_RESPONSE_FACTOR;
+    private void awaitAcceptance(long connectNanos, long pingTimeoutNanos) throws ConnectionEndedException {
+        long firstResponseNanos = connectNanos * ClientSettings.FIRST_RESPONSE_FACTOR;
         long waited = 0;
         long limit = connectNanos;
         while (waited < limit) {
-            long step = Math.min(Pings.TICK_NANOS, limit - waited);
-            if (arrives(accepted, step)) {
+            long step = Math.min(ServerPingMonitor.TICK_NANOS, limit - waited);
+            if (awaitCompletion(accepted, step)) {
                 return;
             }
             waited += step;
             Connector.Stream opened = stream;
             if (opened != null && !opened.isConnecting()) {
-                limit = answersPings ? patient : Math.min(patient, pingNanos);
+                limit = respondsToPings ? firstResponseNanos : Math.min(firstResponseNanos, pingTimeoutNanos);
             }
         }
-        throw giveUp();
+        throw closeAsSilent();
     }
 
     ServerAddress server() {
         return server;
     }
 
-    boolean answersPings() {
-        return answersPings;
+    boolean respondsToPings() {
+        return respondsToPings;
     }
 
-    /** Returns whether this client has left the server because it did not answer. */
+    /** Returns whether this client has left the server because it did not respond. */
     boolean wasSilent() {
         return silent;
     }
@@ -162,107 +163,107 @@ final class AdminConnection implements Connector.Listener {
     /**
      * Sends a request and waits for its response.
      *
-     * @param form makes the request for its number
-     * @param pingNanos how long a ping may stay unanswered meanwhile
+     * @param requestFactory creates the request for its sequence number
+     * @param pingTimeoutNanos the timeout for a ping during the wait
      */
-    Response ask(LongFunction<Request> form, long limitNanos, long pingNanos) throws EndedException {
-        CompletableFuture<Response> answer = begin(form);
-        await(answer, limitNanos, pingNanos);
-        return answer.join();
+    Response request(LongFunction<Request> requestFactory, long timeoutNanos, long pingTimeoutNanos) throws ConnectionEndedException {
+        CompletableFuture<Response> future = begin(requestFactory);
+        await(future, timeoutNanos, pingTimeoutNanos);
+        return future.join();
     }
 
     /**
      * Sends a request that may take long, and waits for its response.
      *
-     * @param limitNanos how long to wait after the request, and after each sign that it is under way
-     * @param isUnderWay called once a second, and may block
+     * @param timeoutNanos how long to wait after the request, and after each sign that it is in progress
+     * @param isInProgress called once a second, and may block
      */
-    Response askWhile(LongFunction<Request> form, long limitNanos, BooleanSupplier isUnderWay) throws EndedException {
-        CompletableFuture<Response> answer = begin(form);
-        long end = System.nanoTime() + limitNanos;
-        while (!arrives(answer, POLL_NANOS)) {
+    Response requestWhile(LongFunction<Request> requestFactory, long timeoutNanos, BooleanSupplier isInProgress) throws ConnectionEndedException {
+        CompletableFuture<Response> future = begin(requestFactory);
+        long end = System.nanoTime() + timeoutNanos;
+        while (!awaitCompletion(future, POLL_NANOS)) {
             if (System.nanoTime() - end > 0) {
-                throw giveUp();
+                throw closeAsSilent();
             }
-            if (isUnderWay.getAsBoolean()) {
-                end = System.nanoTime() + limitNanos;
+            if (isInProgress.getAsBoolean()) {
+                end = System.nanoTime() + timeoutNanos;
             }
         }
-        return answer.join();
+        return future.join();
     }
 
-    private CompletableFuture<Response> begin(LongFunction<Request> form) {
-        StackReserve.check();
-        CompletableFuture<Response> answer = new AnswerFuture<>(connector);
+    private CompletableFuture<Response> begin(LongFunction<Request> requestFactory) {
+        StackOverflowGuard.check();
+        CompletableFuture<Response> future = new ResponseFuture<>(connector);
         connector.execute(() -> {
-            Ending over = ending;
-            if (over != null) {
-                answer.completeExceptionally(new EndedException(over));
+            Ending endReason = ending;
+            if (endReason != null) {
+                future.completeExceptionally(new ConnectionEndedException(endReason));
                 return;
             }
             // Frames are numbered from 1, and none has more than one request.
             long number = frames + 1;
-            pending.put(number, answer);
-            send(form.apply(number));
+            pending.put(number, future);
+            send(requestFactory.apply(number));
         });
-        return answer;
+        return future;
     }
 
-    /** Returns when the server has answered a ping, or at once if it answers none. */
-    void requireRunning(long pingNanos) throws EndedException {
-        if (!answersPings) {
+    /** Returns when the server has responded to a ping, or at once if it does not support pings. */
+    void requireRunning(long pingTimeoutNanos) throws ConnectionEndedException {
+        if (!respondsToPings) {
             return;
         }
-        CompletableFuture<Void> answer = new AnswerFuture<>(connector);
+        CompletableFuture<Void> future = new ResponseFuture<>(connector);
         connector.execute(() -> {
-            Ending over = ending;
-            if (over != null) {
-                answer.completeExceptionally(new EndedException(over));
+            Ending endReason = ending;
+            if (endReason != null) {
+                future.completeExceptionally(new ConnectionEndedException(endReason));
                 return;
             }
-            pings.add(answer);
+            pings.add(future);
             send(null);
         });
-        await(answer, pingNanos, NO_PING_LIMIT);
+        await(future, pingTimeoutNanos, NO_PING_TIMEOUT);
     }
 
-    private void await(CompletableFuture<?> answer, long limitNanos, long pingNanos) throws EndedException {
+    private void await(CompletableFuture<?> future, long timeoutNanos, long pingTimeoutNanos) throws ConnectionEndedException {
         long silentNanos = 0;
         long seen = framesReceived.get();
-        for (long left = limitNanos; left > 0 && silentNanos <= pingNanos; left -= Pings.TICK_NANOS) {
-            if (arrives(answer, Math.min(Pings.TICK_NANOS, left))) {
+        for (long left = timeoutNanos; left > 0 && silentNanos <= pingTimeoutNanos; left -= ServerPingMonitor.TICK_NANOS) {
+            if (awaitCompletion(future, Math.min(ServerPingMonitor.TICK_NANOS, left))) {
                 return;
             }
             long received = framesReceived.get();
-            silentNanos = received == seen && answersPings ? silentNanos + Pings.TICK_NANOS : 0;
+            silentNanos = received == seen && respondsToPings ? silentNanos + ServerPingMonitor.TICK_NANOS : 0;
             seen = received;
-            if (silentNanos == Pings.TICK_NANOS) {
+            if (silentNanos == ServerPingMonitor.TICK_NANOS) {
                 connector.execute(() -> send(null));
             }
         }
-        throw giveUp();
+        throw closeAsSilent();
     }
 
     /** Ends the connection to a silent server, so that the next request uses another one. */
-    private EndedException giveUp() {
-        Ending why = Ending.ofSilence(connector.describe(server));
+    private ConnectionEndedException closeAsSilent() {
+        Ending reason = Ending.ofSilence(connector.describe(server));
         silent = true;
         closed = true;
-        connector.execute(() -> ended(why));
-        return new EndedException(why, List.of(), true);
+        connector.execute(() -> ended(reason));
+        return new ConnectionEndedException(reason, List.of(), true);
     }
 
-    private static boolean arrives(CompletableFuture<?> answer, long limitNanos) throws EndedException {
+    private static boolean awaitCompletion(CompletableFuture<?> future, long timeoutNanos) throws ConnectionEndedException {
         try {
-            answer.get(limitNanos, TimeUnit.NANOSECONDS);
+            future.get(timeoutNanos, TimeUnit.NANOSECONDS);
             return true;
-        } catch (TimeoutException notYet) {
+        } catch (TimeoutException timedOut) {
             return false;
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new EndedException(new Ending(false, "interrupted while waiting for the server"));
+            throw new ConnectionEndedException(new Ending(false, "interrupted while waiting for the server"));
         } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof EndedException ended) {
+            if (failed.getCause() instanceof ConnectionEndedException ended) {
                 throw ended;
             }
             throw new IllegalStateException(failed);
@@ -291,13 +292,13 @@ final class AdminConnection implements Connector.Listener {
         List<Response> responses = ServerFrame.read(frame, 0).responses();
         framesReceived.incrementAndGet();
         if (responses.isEmpty()) {
-            answersPings = true;
-            takePings().forEach(answer -> answer.complete(null));
+            respondsToPings = true;
+            takePings().forEach(future -> future.complete(null));
         }
         for (Response response : responses) {
-            CompletableFuture<Response> asked = pending.remove(response.sequence());
-            if (asked != null) {
-                asked.complete(response);
+            CompletableFuture<Response> requestFuture = pending.remove(response.sequence());
+            if (requestFuture != null) {
+                requestFuture.complete(response);
             } else if (response instanceof Response.Accepted) {
                 accepted.complete(response);
             } else if (response instanceof Response.Nodes seen) {
@@ -315,17 +316,17 @@ final class AdminConnection implements Connector.Listener {
     }
 
     @Override
-    public void ended(Ending why) {
+    public void ended(Ending reason) {
         if (ending != null) {
             return;
         }
-        ending = why;
-        EndedException failure = new EndedException(why, nodes, silent);
+        ending = reason;
+        ConnectionEndedException failure = new ConnectionEndedException(reason, nodes, silent);
         accepted.completeExceptionally(failure);
-        List<CompletableFuture<Response>> unanswered = List.copyOf(pending.values());
+        List<CompletableFuture<Response>> abandoned = List.copyOf(pending.values());
         pending.clear();
-        unanswered.forEach(answer -> answer.completeExceptionally(failure));
-        takePings().forEach(answer -> answer.completeExceptionally(failure));
+        abandoned.forEach(future -> future.completeExceptionally(failure));
+        takePings().forEach(future -> future.completeExceptionally(failure));
         Connector.Stream last = stream;
         if (last != null) {
             last.end();

@@ -4,7 +4,7 @@ import io.claviger.spi.LockBackend;
 import io.claviger.spi.TimeSource;
 
 /**
- * The parts of a client that its waiting requests and its grants use.
+ * The components of a client that its waiting requests and its grants share.
  *
  * @param backend gives a lease its clock and the executor of its listeners
  */
@@ -12,9 +12,9 @@ record ClaimContext(
         ClientSettings settings,
         LockBackend backend,
         Connector connector,
-        Outbox outbox,
-        Heartbeats heartbeats,
-        Claims claims) {
+        RequestSender sender,
+        HeartbeatScheduler heartbeats,
+        ClientClaimRegistry claims) {
 
     TimeSource time() {
         return backend.time();

@@ -5,8 +5,8 @@ import io.claviger.spi.SendTime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A claim of this client on a name: a waiting request, or the lease that it became. Called on the session's loop, unless a method says
- * otherwise.
+ * A claim of this client on a name: a waiting request, or the lease that it became. Called on the session's loop,
+ * unless a method specifies otherwise.
  */
 interface ClaimHandle {
 
@@ -24,7 +24,7 @@ interface ClaimHandle {
      * Called on a new connection. A waiting request is sent again, because the notification of its grant may have been lost with the old
      * connection.
      */
-    default void askIfQueued() {}
+    default void resendIfQueued() {}
 
     /**
      * Called when the server has granted the request.
@@ -40,7 +40,7 @@ interface ClaimHandle {
     void lose(LossReason reason);
 
     /** Called when the session and all its grants have ended. */
-    void sessionOver(LossReason reason);
+    void sessionEnded(LossReason reason);
 
     /** Called when no server can be reached. A lease ignores this: it is lost only when its validity ends. */
     default void unreachable(PendingRequest.Failure failure) {}

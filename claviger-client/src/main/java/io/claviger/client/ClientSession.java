@@ -2,7 +2,7 @@ package io.claviger.client;
 
 import io.claviger.LossReason;
 import io.claviger.ServerAddress;
-import io.claviger.client.PendingRequest.Cause;
+import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.engine.ByteReader;
 import io.claviger.engine.CorruptDataException;
 import io.claviger.engine.Event;
@@ -25,35 +25,36 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Frames.</b> Any thread may add a request to a queue. The loop makes frames of the queued requests. Requests that arrive while a
  * frame is being sent leave together in the next frame. A request gets its number when it is first sent.
  *
- * <p><b>Broken connections.</b> The next connection continues the session and asks which grants are still held. It sends the unanswered
- * requests again, in the same order and with the same numbers (S8). Waiting lock requests are sent again under their owner keys.
+ * <p><b>Broken connections.</b> The next connection continues the session and queries which grants are still held. It
+ * sends the pending requests again, in the same order and with the same numbers (S8). Waiting lock requests are sent
+ * again under their owner keys.
  *
  * <p><b>Time.</b> A heartbeat renews the session and its leases. Validity counts from the time at which the confirmed frame was sent, never
- * from the response (S7). On a new connection, a confirmation counts only after the server has said which grants were lost meanwhile. If the
- * session's validity ends without a confirmation, the client gives up the session and opens another one, because its
- * holders have already been told that their locks are lost.
+ * from the response (S7). On a new connection, a confirmation counts only after the server has reported which grants
+ * were lost meanwhile. If the session's validity ends without a confirmation, the client gives up the session and opens
+ * another one, because its holders have already been notified that their locks are lost.
  *
  * <p>The state is guarded by this object's monitor. Connections are used on the loop. Listeners are called there too, outside the monitor.
  */
-final class ClientSession implements Outbox, Reconnection.Target {
+final class ClientSession implements RequestSender, ReconnectScheduler.ReconnectableSession {
     private final ClientSettings settings;
     private final TimeSource time;
     private final Connector connector;
     private final SessionListener listener;
-    private final Reconnection reconnection;
-    private final Heartbeats heartbeats;
-    private final Pings pings;
+    private final ReconnectScheduler reconnector;
+    private final HeartbeatScheduler heartbeats;
+    private final ServerPingMonitor pings;
     private final RemoteWatches watches;
-    private final Verification verification = new Verification();
+    private final GrantVerificationTracker verification = new GrantVerificationTracker();
     private final Runnable flushTask = this::flush;
     private final long ttlNanos;
 
     /** All fields below are guarded by this. */
     private final SendQueue queue;
 
-    private final OutageRules outage;
+    private final OutageTimeoutPolicy outage;
     private Connector.@Nullable Stream stream;
-    private @Nullable Incoming incoming;
+    private @Nullable FrameReceiver incoming;
     private boolean ready;
     private boolean flushing;
     private long id;
@@ -71,26 +72,26 @@ final class ClientSession implements Outbox, Reconnection.Target {
         this.connector = connector;
         this.listener = listener;
         this.ttlNanos = settings.sessionTtl().toNanos();
-        this.watches = new RemoteWatches(connector, time, settings.executor(), new ForWatches());
-        Timers timers = new Timers();
-        this.heartbeats = new Heartbeats(ttlNanos, time, connector::execute, timers);
-        this.pings = new Pings(settings, time, connector::execute, listener, timers);
+        this.watches = new RemoteWatches(connector, time, settings.executor(), new SessionWatchTransport());
+        TimerHandler timers = new TimerHandler();
+        this.heartbeats = new HeartbeatScheduler(ttlNanos, time, connector::execute, timers);
+        this.pings = new ServerPingMonitor(settings, time, connector::execute, listener, timers);
         this.queue =
-                new SendQueue(heartbeats::sent, connector.framesUnderWay(), new Gathering(time, connector::isShared));
-        this.outage = new OutageRules(settings, time, queue);
-        this.reconnection = new Reconnection(settings, time, connector::execute, this);
+                new SendQueue(heartbeats::sent, connector.framesUnderWay(), new RequestBatchingPolicy(time, connector::isShared));
+        this.outage = new OutageTimeoutPolicy(settings, time, queue);
+        this.reconnector = new ReconnectScheduler(settings, time, connector::execute, this);
     }
 
     /** Opens the first session. If that fails, the future has the exception for the user. */
     CompletableFuture<Void> open() {
-        return reconnection.open();
+        return reconnector.open();
     }
 
     RemoteWatches watches() {
         return watches;
     }
 
-    Heartbeats heartbeats() {
+    HeartbeatScheduler heartbeats() {
         return heartbeats;
     }
 
@@ -101,8 +102,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
 
     @Override
     public <T> CompletableFuture<T> newFuture() {
-        StackReserve.check();
-        return new AnswerFuture<>(connector);
+        StackOverflowGuard.check();
+        return new ResponseFuture<>(connector);
     }
 
     @Override
@@ -125,17 +126,17 @@ final class ClientSession implements Outbox, Reconnection.Target {
     }
 
     @Override
-    public synchronized boolean takeBack(PendingRequest request) {
+    public synchronized boolean removeUnsent(PendingRequest request) {
         return outage.takeBack(request);
     }
 
     @Override
     public void heartbeat() {
-        tell(SendQueue.HEARTBEAT);
+        sendUnnumbered(SendQueue.HEARTBEAT);
     }
 
     /** Adds a request without a number to the next frame. Does nothing without a connection. */
-    void tell(Request request) {
+    void sendUnnumbered(Request request) {
         boolean flush;
         synchronized (this) {
             if (!ready) {
@@ -151,7 +152,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
 
     @Override
     public void connect(ServerAddress server) {
-        Incoming receiver = new Incoming();
+        FrameReceiver receiver = new FrameReceiver();
         boolean attaching;
         boolean flush = false;
         synchronized (this) {
@@ -165,13 +166,13 @@ final class ClientSession implements Outbox, Reconnection.Target {
             stream = connector.open(server, receiver);
             SendTime now = now();
             stream.send(queue.opening(opening(), now));
-            if (pings.areUsed()) {
+            if (pings.isEnabled()) {
                 stream.send(queue.ping());
             }
             List<OwnerKey> held = attaching ? listener.held() : List.of();
             verification.begin(now, held.size());
             if (attaching) {
-                queue.startOver(held);
+                queue.prepareResend(held);
                 ready = true;
                 flush = beginFlush();
             }
@@ -198,8 +199,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
         return false;
     }
 
-    private void flushIf(boolean begun) {
-        if (begun) {
+    private void flushIf(boolean flushBegun) {
+        if (flushBegun) {
             connector.execute(flushTask);
         }
     }
@@ -225,14 +226,14 @@ final class ClientSession implements Outbox, Reconnection.Target {
             pings.sent();
         }
         // The requests arrive as tasks of the loop, so this task must not wait for them.
-        Polling.giveWay();
+        SpinWaitPolicy.yieldCore();
         connector.execute(flushTask);
     }
 
     // ------------------------------------------------------------------------------------------ receiving, on the loop
 
     /** Receives the frames of one connection. Ignores them after a newer connection has replaced it. */
-    private final class Incoming implements Connector.Listener {
+    private final class FrameReceiver implements Connector.Listener {
         @Override
         public void received(ByteReader bytes) {
             ServerFrame frame;
@@ -253,17 +254,17 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
             pings.received(frame.responses().isEmpty());
             if (frame.responses().isEmpty()) {
-                heartbeats.serverRuns();
-                reconnection.serverRuns();
+                heartbeats.onPingResponse();
+                reconnector.onPingResponse();
             }
-            for (Response response : DeliveryOrder.of(frame.responses())) {
+            for (Response response : ResponseDeliveryOrder.of(frame.responses())) {
                 if (!isCurrent()) {
                     return;
                 }
                 if (response.sequence() != 0) {
-                    answered(response);
+                    handleResponse(response);
                 } else {
-                    told(response, before);
+                    handleUnnumbered(response, before);
                 }
             }
         }
@@ -291,10 +292,10 @@ final class ClientSession implements Outbox, Reconnection.Target {
             if (isCurrent()) {
                 List<PendingRequest> failed;
                 synchronized (ClientSession.this) {
-                    failed = queue.unanswered();
+                    failed = queue.inFlight();
                 }
-                PendingRequest.fail(failed, Cause.UNREACHABLE, message);
-                over(LossReason.SESSION_LOST);
+                PendingRequest.fail(failed, FailureCause.UNREACHABLE, message);
+                endAndReopen(LossReason.SESSION_LOST);
             }
         }
 
@@ -305,12 +306,12 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
     }
 
-    private void answered(Response response) {
+    private void handleResponse(Response response) {
         PendingRequest request;
         SendTime sent;
         boolean flush;
         synchronized (this) {
-            request = queue.answered(response);
+            request = queue.complete(response);
             if (request == null) {
                 return;
             }
@@ -318,27 +319,27 @@ final class ClientSession implements Outbox, Reconnection.Target {
             flush = beginFlush();
         }
         flushIf(flush);
-        if (!request.over) {
-            request.over = true;
+        if (!request.completed) {
+            request.completed = true;
             try {
-                request.answer.answered(response, sent);
+                request.handler.onResponse(response, sent);
             } catch (RuntimeException | Error broken) {
-                // The session does not send an answered request again, so the caller would wait forever.
-                request.answer.failed(request.failure(Cause.UNREACHABLE, "this client has failed: " + broken));
+                // The session does not resend a request that has its response, so the caller would wait forever.
+                request.handler.onFailure(request.failure(FailureCause.UNREACHABLE, "this client has failed: " + broken));
                 throw broken;
             }
         }
     }
 
-    private void told(Response response, @Nullable SendTime before) {
-        if (response instanceof Response.Told told) {
-            notice(told.event(), before);
+    private void handleUnnumbered(Response response, @Nullable SendTime before) {
+        if (response instanceof Response.Told eventResponse) {
+            handleNotice(eventResponse.event(), before);
         } else if (response instanceof Response.Opened opened) {
             opened(opened);
         } else if (response instanceof Response.Accepted accepted) {
-            attachedAgain(accepted.level());
-        } else if (response instanceof Response.OfWatch answer) {
-            watches.answered(answer);
+            reattached(accepted.level());
+        } else if (response instanceof Response.OfWatch received) {
+            watches.onResponse(received);
         } else if (response instanceof Response.HeartbeatApplied heartbeat) {
             confirmed(heartbeat.clientFrame());
         } else if (response instanceof Response.Verified verified) {
@@ -348,17 +349,17 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
     }
 
-    private void notice(Event event, @Nullable SendTime before) {
+    private void handleNotice(Event event, @Nullable SendTime before) {
         if (event instanceof Event.Granted granted) {
             if (!listener.granted(granted.key(), granted.token(), before)) {
-                giveBack(granted.key());
+                releaseUnused(granted.key());
             }
         } else if (event instanceof Event.Lost lost) {
             listener.lost(lost.key(), LossReason.valueOf(lost.reason().name()));
         } else if (event instanceof Event.Dismissed dismissed) {
             listener.dismissed(dismissed.key(), dismissed.denial());
         } else if (event instanceof Event.SessionEnded) {
-            over(LossReason.SESSION_LOST);
+            endAndReopen(LossReason.SESSION_LOST);
         } else if (event instanceof Event.Rejected rejected) {
             refused(rejected);
         }
@@ -384,10 +385,10 @@ final class ClientSession implements Outbox, Reconnection.Target {
         // passed.
         heartbeat();
         watches.connected(opened.level());
-        reconnection.succeeded();
+        reconnector.succeeded();
     }
 
-    private void attachedAgain(int level) {
+    private void reattached(int level) {
         boolean flush;
         synchronized (this) {
             attached = true;
@@ -397,19 +398,19 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
         flushIf(flush);
         watches.connected(level);
-        reconnection.succeeded();
-        heartbeats.beatAgain();
+        reconnector.succeeded();
+        heartbeats.resume();
         confirmIfVerified();
     }
 
-    private void verified(Response.Verified answer) {
-        answer.notHeld().forEach(key -> listener.lost(key, LossReason.REVOKED));
-        verification.verified(answer.asked());
+    private void verified(Response.Verified received) {
+        received.notHeld().forEach(key -> listener.lost(key, LossReason.REVOKED));
+        verification.verified(received.asked());
         confirmIfVerified();
     }
 
     private void confirmed(long clientFrame) {
-        heartbeats.answered(clientFrame);
+        heartbeats.acknowledged(clientFrame);
         synchronized (this) {
             SendTime sent = queue.timeOf(clientFrame);
             if (sent != null) {
@@ -436,9 +437,9 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
         }
         if (open) {
-            reconnection.refused(refusal);
+            reconnector.refused(refusal);
         } else {
-            over(LossReason.SESSION_LOST);
+            endAndReopen(LossReason.SESSION_LOST);
         }
     }
 
@@ -465,15 +466,15 @@ final class ClientSession implements Outbox, Reconnection.Target {
         heartbeats.streamEnded();
         if (bound) {
             // The server has ended this session, or will end it as soon as it notices the broken connection.
-            forgetAndTell(LossReason.SESSION_LOST);
+            resetAndNotify(LossReason.SESSION_LOST);
         }
-        reconnection.failed(ending);
+        reconnector.failed(ending);
     }
 
     // ------------------------------------------------------------------------------------------ the end
 
     @Override
-    public void dropStream(Connector.Ending why) {
+    public void dropStream(Connector.Ending reason) {
         Connector.Stream dropped;
         synchronized (this) {
             dropped = stream;
@@ -483,7 +484,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
             detach();
         }
         dropped.end();
-        streamEnded(why);
+        streamEnded(reason);
     }
 
     private void detach() {
@@ -496,8 +497,8 @@ final class ClientSession implements Outbox, Reconnection.Target {
         flushing = false;
     }
 
-    /** Ends the session, tells the server if there is a connection, and opens another session. */
-    private void over(LossReason reason) {
+    /** Ends the session, notifies the server if there is a connection, and opens another session. */
+    private void endAndReopen(LossReason reason) {
         Connector.Stream last;
         synchronized (this) {
             if (id == 0) {
@@ -505,30 +506,30 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
             last = stream;
             if (last != null && reason != LossReason.SESSION_LOST) {
-                last.send(queue.farewell());
+                last.send(queue.endSessionFrame());
             }
         }
         if (last != null) {
             last.end();
         }
-        forgetAndTell(reason);
+        resetAndNotify(reason);
         if (last == null) {
-            listener.unreachable(new PendingRequest.Failure(Cause.UNREACHABLE, true, reconnection.trouble()));
+            listener.unreachable(new PendingRequest.Failure(FailureCause.UNREACHABLE, true, reconnector.lastError()));
         }
-        reconnection.again();
+        reconnector.reopenSession();
     }
 
-    private void forgetAndTell(LossReason reason) {
+    private void resetAndNotify(LossReason reason) {
         List<PendingRequest> dropped;
         synchronized (this) {
-            dropped = forgetSession();
+            dropped = resetSession();
         }
         heartbeats.stop();
-        PendingRequest.fail(dropped, Cause.SESSION_OVER, "the session has ended: " + reason);
-        listener.sessionOver(reason);
+        PendingRequest.fail(dropped, FailureCause.SESSION_ENDED, "the session has ended: " + reason);
+        listener.sessionEnded(reason);
     }
 
-    private List<PendingRequest> forgetSession() {
+    private List<PendingRequest> resetSession() {
         List<PendingRequest> dropped = queue.clear();
         id = 0;
         attachment = 0;
@@ -538,18 +539,18 @@ final class ClientSession implements Outbox, Reconnection.Target {
     }
 
     @Override
-    public void failStale(Connector.Ending trouble) {
+    public void failStale(Connector.Ending lastError) {
         Map<PendingRequest, PendingRequest.Failure> stale = new LinkedHashMap<>();
         synchronized (this) {
-            for (PendingRequest request : outage.takeStale(trouble, id != 0)) {
-                stale.put(request, outage.failure(request, id != 0, trouble.trouble()));
+            for (PendingRequest request : outage.takeStale(lastError, id != 0)) {
+                stale.put(request, outage.failure(request, id != 0, lastError.trouble()));
             }
         }
         stale.forEach(PendingRequest::fail);
     }
 
     @Override
-    public void end(Cause cause, String message) {
+    public void end(FailureCause cause, String message) {
         List<PendingRequest> dropped;
         Connector.Stream last;
         synchronized (this) {
@@ -558,17 +559,17 @@ final class ClientSession implements Outbox, Reconnection.Target {
             }
             ended = new PendingRequest.Failure(cause, false, message);
             last = stream;
-            dropped = forgetSession();
+            dropped = resetSession();
         }
         heartbeats.stop();
-        reconnection.stop();
+        reconnector.stop();
         watches.end(message);
         if (last != null) {
             connector.execute(last::end);
         }
         PendingRequest.fail(dropped, cause, message);
-        if (cause == Cause.REFUSED) {
-            listener.sessionOver(LossReason.SESSION_LOST);
+        if (cause == FailureCause.REFUSED) {
+            listener.sessionEnded(LossReason.SESSION_LOST);
         }
     }
 
@@ -612,11 +613,11 @@ final class ClientSession implements Outbox, Reconnection.Target {
     }
 
     @Override
-    public String trouble() {
-        return reconnection.trouble();
+    public String lastError() {
+        return reconnector.lastError();
     }
 
-    private final class ForWatches implements RemoteWatches.Session {
+    private final class SessionWatchTransport implements RemoteWatches.WatchTransport {
         /** An older server refuses a client that sends an unknown request, so this needs the level of the current connection. */
         @Override
         public void send(Request request) {
@@ -625,7 +626,7 @@ final class ClientSession implements Outbox, Reconnection.Target {
                     return;
                 }
             }
-            tell(request);
+            sendUnnumbered(request);
         }
 
         @Override
@@ -634,16 +635,16 @@ final class ClientSession implements Outbox, Reconnection.Target {
         }
 
         @Override
-        public String trouble() {
-            return reconnection.trouble();
+        public String lastError() {
+            return reconnector.lastError();
         }
     }
 
     /** Acts on the timers of the heartbeats and the pings. */
-    private final class Timers implements Heartbeats.Listener, Pings.Target {
+    private final class TimerHandler implements HeartbeatScheduler.HeartbeatListener, ServerPingMonitor.MonitoredSession {
         @Override
         public boolean awaitsResponse() {
-            return hasRequests() || heartbeats.isUnanswered() || verification.isPending();
+            return hasRequests() || heartbeats.isPending() || verification.isPending();
         }
 
         @Override
@@ -667,13 +668,13 @@ final class ClientSession implements Outbox, Reconnection.Target {
 
         @Override
         public void silent() {
-            reconnection.serverIsSilent();
+            reconnector.serverIsSilent();
             dropStream(new Connector.Ending(false, "the server does not answer"));
         }
 
         @Override
         public void expired(LossReason reason) {
-            over(reason);
+            endAndReopen(reason);
         }
     }
 }

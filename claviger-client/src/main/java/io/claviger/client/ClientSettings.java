@@ -9,11 +9,11 @@ import java.util.function.Supplier;
 /**
  * The settings of a client that do not depend on its {@link Connector}. The public configuration checks them.
  *
- * @param label asked whenever a session or an administrator's connection opens
+ * @param label evaluated whenever a session or an administrator's connection opens
  */
 record ClientSettings(
         List<ServerAddress> servers,
-        Credential credential,
+        ReloadablePassword credential,
         Duration sessionTtl,
         Duration connectTimeout,
         Supplier<String> label,
@@ -23,8 +23,8 @@ record ClientSettings(
     /** A server that accepted the connection may take this many connect timeouts for its first response. */
     static final int FIRST_RESPONSE_FACTOR = 3;
 
-    /** How long one of several servers may take to answer a ping, unless it was silent before: 1 s. */
-    static final long PING_NANOS = 1_000_000_000L;
+    /** How long one of several servers may take to respond to a ping, unless it was silent before: 1 s. */
+    static final long PING_TIMEOUT_NANOS = 1_000_000_000L;
 
     private static final long MIN_ATTEMPT_NANOS = 1_000_000_000L;
 

@@ -105,16 +105,16 @@ final class ConnectionErrors {
     /**
      * Describes a connection that the server has closed.
      *
-     * @param spoke whether the server sent a frame before
+     * @param sentFrame whether the server sent a frame before
      * @param rest the bytes after the last frame
      */
-    static Ending closedByServer(ServerAddress server, boolean spoke, ByteBuffer rest) {
+    static Ending closedByServer(ServerAddress server, boolean sentFrame, ByteBuffer rest) {
         // A frame is shorter than 16 MiB at the start of a connection, so its first byte is zero.
-        if (spoke || (rest.position() > 0 && rest.get(0) == 0)) {
+        if (sentFrame || (rest.position() > 0 && rest.get(0) == 0)) {
             return new Ending(false, server + " closed the connection").named();
         }
         return rest.position() > 0
-                ? foreign(server, rest.duplicate().flip())
+                ? otherProtocol(server, rest.duplicate().flip())
                 : new Ending(
                                 false,
                                 server
@@ -125,7 +125,7 @@ final class ConnectionErrors {
     }
 
     /** Returns whether a server's first bytes are those of gRPC. They could be mistaken for a Claviger frame. */
-    static boolean isForeign(ByteBuffer first) {
+    static boolean isOtherProtocol(ByteBuffer first) {
         int begin = first.position();
         if (first.remaining() < HTTP2_HEAD_BYTES || first.get(begin + HTTP2_TYPE_AT) != HTTP2_SETTINGS) {
             return false;
@@ -139,7 +139,7 @@ final class ConnectionErrors {
     }
 
     /** Describes a server whose first bytes belong to another protocol. */
-    static Ending foreign(ServerAddress server, ByteBuffer first) {
+    static Ending otherProtocol(ServerAddress server, ByteBuffer first) {
         if (ProtocolTexts.isTooManyConnections(first)) {
             return Ending.ofFullServer(
                             server
@@ -147,7 +147,7 @@ final class ConnectionErrors {
                     .named();
         }
         return Ending.ofStranger(
-                        isForeign(first)
+                        isOtherProtocol(first)
                                 ? server
                                         + " is a port for LDLM's clients. Claviger's own clients use another port, by default "
                                         + ServerAddress.DEFAULT_PORT

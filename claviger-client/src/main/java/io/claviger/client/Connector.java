@@ -31,7 +31,7 @@ public interface Connector extends AutoCloseable {
 
     /**
      * Waits until the future is done, the timeout has passed, or this thread is interrupted. It may return earlier. Meanwhile this thread
-     * may receive answers for the client.
+     * may receive responses for the client.
      */
     default void await(CompletableFuture<?> future, long limitNanos) {}
 
@@ -43,14 +43,14 @@ public interface Connector extends AutoCloseable {
         return false;
     }
 
-    /** Returns what the servers can do. */
+    /** Returns the capabilities of the servers. */
     default Set<Capability> capabilities() {
         return EnumSet.allOf(Capability.class);
     }
 
     /**
-     * Returns how many frames with new requests may be unanswered at once. Meanwhile the client collects requests for the
-     * next frame, so many threads share a frame and its cost.
+     * Returns how many frames with new requests may be in flight at once. Meanwhile the client collects requests for
+     * the next frame, so many threads share a frame and its cost.
      */
     default int framesUnderWay() {
         return 2;
@@ -98,10 +98,16 @@ public interface Connector extends AutoCloseable {
         /** Receives a frame, without its length. */
         void received(ByteReader frame);
 
-        /** Called if a waiting request was granted and lost before the client could be told. The client then sends it again. */
+        /**
+         * Called if a waiting request was granted and lost before the client could be notified. The client then sends
+         * it again.
+         */
         default void waiterEnded() {}
 
-        /** Called if the unanswered requests fail on every connection. They then end with their session, and the client opens another one. */
+        /**
+         * Called if the pending requests fail on every connection. They then end with their session, and the client
+         * opens another one.
+         */
         default void requestsFailed(String message) {}
 
         /** Called last, when the connection has ended. */
@@ -113,10 +119,11 @@ public interface Connector extends AutoCloseable {
      *
      * @param refused whether another attempt is useless: wrong password, wrong certificate, another protocol
      * @param message one line that describes the problem
-     * @param reason the problem, for code that decides by it
-     * @param full whether the server answered, but cannot serve this client now
-     * @param stranger whether the refusal is not the word of a Claviger server, but another protocol or a failure of TLS. It is useless
-     *     to try again at once, but a proxy, an address or a certificate may be right again later
+     * @param reason the kind of problem, for code that depends on it
+     * @param full whether the server responded, but cannot serve this client now
+     * @param stranger whether the peer is unverified: the refusal is not from a Claviger server, but is another
+     *     protocol or a TLS failure. An immediate retry is useless, but a proxy, an address or a certificate may be
+     *     corrected later
      * @param namesServer whether the message begins with the name of the server
      * @param details further facts that go with the reason
      */
@@ -136,12 +143,12 @@ public interface Connector extends AutoCloseable {
             this(refused, message, reason, false);
         }
 
-        /** Returns the ending of a connection to a server that has no room now. A later attempt may succeed. */
+        /** Returns the ending of a connection to a server that is full now. A later attempt may succeed. */
         static Ending ofFullServer(String message) {
             return new Ending(false, message, ConnectFailure.OTHER, true);
         }
 
-        /** Returns the ending of a connection whose other side has not shown that it is the server. */
+        /** Returns the ending of a connection whose peer has not been verified as the server. */
         static Ending ofStranger(String message, ConnectFailure reason) {
             return new Ending(true, message, reason, false, true, false, ConnectDetails.NONE);
         }

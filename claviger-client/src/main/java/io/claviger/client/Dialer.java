@@ -17,27 +17,31 @@ import java.util.function.Predicate;
 /**
  * Opens a socket to a server. Looks the host up for each connection, and tries its addresses one after the other.
  *
- * <p>The old address of a server that has moved often swallows packets. So while the last address is silent, the host is
- * looked up again each second. The JVM answers from its cache, whose times only the application can set.
+ * <p>The old address of a server that has moved often drops packets silently. So while the last address is silent, the
+ * host is looked up again each second. The JVM serves lookups from its cache, whose expiry times only the application
+ * can set.
  */
 final class Dialer {
     /** How long an address may be silent before the next one is tried, or the host is looked up again. */
-    private static final int PATIENCE_MILLIS = 1_000;
+    private static final int ADDRESS_TIMEOUT_MILLIS = 1_000;
 
     /** Finds the addresses of a host, as {@link InetAddress#getAllByName} does. */
-    interface Lookup {
+    interface HostResolver {
         InetAddress[] addresses(String host) throws UnknownHostException;
     }
 
     private final ServerAddress server;
-    private final Lookup lookup;
-    private final Predicate<SocketChannel> wanted;
+    private final HostResolver resolver;
+    private final Predicate<SocketChannel> isStillNeeded;
 
-    /** @param wanted receives each new socket, and says whether the connection is still wanted. Closing the socket ends the attempt */
-    Dialer(ServerAddress server, Lookup lookup, Predicate<SocketChannel> wanted) {
+    /**
+     * @param isStillNeeded receives each new socket, and returns whether the connection is still needed. Closing the
+     * socket ends the attempt
+     */
+    Dialer(ServerAddress server, HostResolver resolver, Predicate<SocketChannel> isStillNeeded) {
         this.server = server;
-        this.lookup = lookup;
-        this.wanted = wanted;
+        this.resolver = resolver;
+        this.isStillNeeded = isStillNeeded;
     }
 
     /** Returns a connected socket in blocking mode. <b>Blocks</b> until the server accepts or refuses it, or it is closed. */
@@ -46,7 +50,7 @@ final class Dialer {
             return dialFile(UnixDomainSocketAddress.of(server.socket().get()));
         }
         while (true) {
-            InetAddress[] addresses = lookup.addresses(server.host());
+            InetAddress[] addresses = resolver.addresses(server.host());
             for (int i = 0; i < addresses.length; i++) {
                 boolean last = i + 1 == addresses.length;
                 SocketChannel opened = open(SocketChannel.open());
@@ -78,7 +82,7 @@ final class Dialer {
     }
 
     private SocketChannel open(SocketChannel opened) throws IOException {
-        if (!wanted.test(opened)) {
+        if (!isStillNeeded.test(opened)) {
             opened.close();
             throw new ClosedChannelException();
         }
@@ -98,7 +102,7 @@ final class Dialer {
         try (Selector selector = Selector.open()) {
             opened.register(selector, SelectionKey.OP_CONNECT);
             do {
-                selector.select(key -> {}, PATIENCE_MILLIS);
+                selector.select(key -> {}, ADDRESS_TIMEOUT_MILLIS);
                 if (opened.finishConnect()) {
                     return true;
                 }
@@ -109,9 +113,9 @@ final class Dialer {
 
     private boolean hasNewAddress(List<InetAddress> tried) {
         try {
-            return !tried.containsAll(List.of(lookup.addresses(server.host())));
+            return !tried.containsAll(List.of(resolver.addresses(server.host())));
         } catch (UnknownHostException unknown) {
-            // The old address may still answer.
+            // The old address may still respond.
             return false;
         }
     }

@@ -3,7 +3,7 @@ package io.claviger.client;
 import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.EngineErrorTranslator;
-import io.claviger.client.PendingRequest.Cause;
+import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.spi.SendTime;
 import io.claviger.wire.Request;
 import io.claviger.wire.Response;
@@ -11,50 +11,50 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/** A query to the server that is not answered yet. It changes nothing, so the client may repeat it in a new session. */
-final class PendingQuery<T> implements PendingRequest.Answer {
-    private final Outbox outbox;
-    private final String about;
-    private final LongFunction<Request> form;
+/** A query to the server that has no response yet. It changes nothing, so the client may retry it in a new session. */
+final class PendingQuery<T> implements PendingRequest.ResponseHandler {
+    private final RequestSender sender;
+    private final String subject;
+    private final LongFunction<Request> requestFactory;
     private final Function<Response, T> reader;
-    private final CompletableFuture<T> outcome;
+    private final CompletableFuture<T> result;
 
     /**
      * Creates a query that is not sent yet.
      *
-     * @param about the subject, for messages
-     * @param form makes the query for a sequence number
+     * @param subject the subject, for messages
+     * @param requestFactory creates the query for a sequence number
      */
-    PendingQuery(Outbox outbox, String about, LongFunction<Request> form, Function<Response, T> reader) {
-        this.outbox = outbox;
-        this.about = about;
-        this.form = form;
+    PendingQuery(RequestSender sender, String subject, LongFunction<Request> requestFactory, Function<Response, T> reader) {
+        this.sender = sender;
+        this.subject = subject;
+        this.requestFactory = requestFactory;
         this.reader = reader;
-        this.outcome = outbox.newFuture();
+        this.result = sender.newFuture();
     }
 
-    CompletableFuture<T> ask() {
-        outbox.submit(new PendingRequest(null, form, this, outbox.now()));
-        return outcome;
+    CompletableFuture<T> send() {
+        sender.submit(new PendingRequest(null, requestFactory, this, sender.now()));
+        return result;
     }
 
     @Override
-    public void answered(Response response, SendTime sent) {
+    public void onResponse(Response response, SendTime sent) {
         if (response instanceof Response.Denied denied) {
-            outcome.completeExceptionally(EngineErrorTranslator.notAllowed(denied.denial()));
+            result.completeExceptionally(EngineErrorTranslator.notAllowed(denied.denial()));
         } else {
-            outcome.complete(reader.apply(response));
+            result.complete(reader.apply(response));
         }
     }
 
     @Override
-    public void failed(PendingRequest.Failure failure) {
-        if (failure.cause() == Cause.SESSION_OVER) {
-            ask();
-        } else if (failure.cause() == Cause.UNREACHABLE) {
-            outcome.completeExceptionally(new UnavailableException(about + ": " + failure.message()));
+    public void onFailure(PendingRequest.Failure failure) {
+        if (failure.cause() == FailureCause.SESSION_ENDED) {
+            send();
+        } else if (failure.cause() == FailureCause.UNREACHABLE) {
+            result.completeExceptionally(new UnavailableException(subject + ": " + failure.message()));
         } else {
-            outcome.completeExceptionally(new RejectedException(failure.message()));
+            result.completeExceptionally(new RejectedException(failure.message()));
         }
     }
 }

@@ -9,25 +9,25 @@ import java.util.List;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** A numbered request that waits to be sent or answered. Its state is guarded by the session. */
+/** A numbered request that waits to be sent, or for its response. Its state is guarded by the session. */
 final class PendingRequest {
     /** Receives the outcome of a request, once, on the session's loop and outside every lock. */
-    interface Answer {
+    interface ResponseHandler {
         /**
          * Receives the server's response.
          *
          * @param sent when the request was first sent. The server applied it later than that.
          */
-        void answered(Response response, SendTime sent);
+        void onResponse(Response response, SendTime sent);
 
         /** Called when no response will come. */
-        void failed(Failure failure);
+        void onFailure(Failure failure);
 
         /**
          * Returns whether the request goes on waiting, although it could not be sent within the connect timeout. Unlike the other methods, it
          * is called under the session's monitor.
          *
-         * @param paused whether the server answers, and will grant again after its pause
+         * @param paused whether the server responds, and will grant again after its pause
          */
         default boolean outlasts(long unsentNanos, boolean paused) {
             return false;
@@ -40,14 +40,14 @@ final class PendingRequest {
     }
 
     /** Receives the outcome of a command. */
-    interface CommandAnswer extends Answer {
+    interface ReplyHandler extends ResponseHandler {
         @Override
-        default void answered(Response response, SendTime sent) {
-            answered(((Response.Told) response).event(), sent);
+        default void onResponse(Response response, SendTime sent) {
+            onResponse(((Response.Told) response).event(), sent);
         }
 
         /** Receives the event that applied or refused the command. */
-        void answered(Event event, SendTime sent);
+        void onResponse(Event event, SendTime sent);
     }
 
     /**
@@ -55,12 +55,12 @@ final class PendingRequest {
      *
      * @param sent whether the request was sent, or will be, so that the server may apply it
      */
-    record Failure(Cause cause, boolean sent, String message) {}
+    record Failure(FailureCause cause, boolean sent, String message) {}
 
     /** The cause of a {@link Failure}. */
-    enum Cause {
+    enum FailureCause {
         /** The session has ended, and the client opens another one. */
-        SESSION_OVER,
+        SESSION_ENDED,
         /** The client could not reach a server for too long. */
         UNREACHABLE,
         /** The server refuses this client. */
@@ -70,50 +70,50 @@ final class PendingRequest {
     }
 
     /** Ignores the outcome, for commands whose outcome does not matter. */
-    static final Answer IGNORED = new Answer() {
+    static final ResponseHandler IGNORED = new ResponseHandler() {
         @Override
-        public void answered(Response response, SendTime sent) {}
+        public void onResponse(Response response, SendTime sent) {}
 
         @Override
-        public void failed(Failure failure) {}
+        public void onFailure(Failure failure) {}
     };
 
     /** The command. Null for a query, which changes nothing. */
     final @Nullable Command command;
 
-    private final LongFunction<Request> form;
-    final Answer answer;
-    final SendTime asked;
+    private final LongFunction<Request> requestFactory;
+    final ResponseHandler handler;
+    final SendTime submitted;
     long sequence;
 
     @Nullable
     SendTime sent;
 
-    /** Whether the request was answered or has failed. */
-    volatile boolean over;
+    /** Whether the request has got its response or has failed. */
+    volatile boolean completed;
 
-    PendingRequest(Command command, Answer answer, SendTime asked) {
-        this(command, number -> new Request.Apply(number, command), answer, asked);
+    PendingRequest(Command command, ResponseHandler handler, SendTime submitted) {
+        this(command, number -> new Request.Apply(number, command), handler, submitted);
     }
 
     /**
      * Creates a request that is not sent yet.
      *
-     * @param form makes the request for a sequence number
+     * @param requestFactory creates the request for a sequence number
      */
-    PendingRequest(@Nullable Command command, LongFunction<Request> form, Answer answer, SendTime asked) {
+    PendingRequest(@Nullable Command command, LongFunction<Request> requestFactory, ResponseHandler handler, SendTime submitted) {
         this.command = command;
-        this.form = form;
-        this.answer = answer;
-        this.asked = asked;
+        this.requestFactory = requestFactory;
+        this.handler = handler;
+        this.submitted = submitted;
     }
 
     Request request() {
-        return form.apply(sequence);
+        return requestFactory.apply(sequence);
     }
 
     /** Returns whether the command frees permits that other clients may be waiting for. */
-    boolean givesBack() {
+    boolean releasesPermits() {
         return command instanceof Command.Release
                 || command instanceof Command.Withdraw
                 || command instanceof Command.HandOff;
@@ -131,23 +131,23 @@ final class PendingRequest {
 
     /** Returns whether a caller may be blocked until the outcome. A withdrawal has its own timer. */
     boolean hasCaller() {
-        return !over && answer != IGNORED && !(command instanceof Command.Withdraw);
+        return !completed && handler != IGNORED && !(command instanceof Command.Withdraw);
     }
 
-    /** Fails this request, unless it is answered. */
+    /** Fails this request, unless it has completed. */
     void fail(Failure failure) {
-        if (!over) {
-            over = true;
-            answer.failed(failure);
+        if (!completed) {
+            completed = true;
+            handler.onFailure(failure);
         }
     }
 
-    Failure failure(Cause cause, String message) {
+    Failure failure(FailureCause cause, String message) {
         return new Failure(cause, sent != null, message);
     }
 
-    /** Fails the requests that are not answered yet. */
-    static void fail(List<PendingRequest> requests, Cause cause, String message) {
+    /** Fails the requests that have not completed yet. */
+    static void fail(List<PendingRequest> requests, FailureCause cause, String message) {
         for (PendingRequest request : requests) {
             request.fail(request.failure(cause, message));
         }

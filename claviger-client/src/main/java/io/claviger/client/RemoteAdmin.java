@@ -4,7 +4,7 @@ import io.claviger.IndeterminateException;
 import io.claviger.RejectedException;
 import io.claviger.ServerAddress;
 import io.claviger.UnavailableException;
-import io.claviger.client.AdminConnection.EndedException;
+import io.claviger.client.AdminConnection.ConnectionEndedException;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Limits;
@@ -32,9 +32,9 @@ import java.util.function.LongFunction;
  * Inspects a server and revokes grants. It has no session and holds no locks. Each result is the server's state at one moment, and may be
  * out of date when it arrives. Each page of a listing is from a moment of its own.
  *
- * <p><b>Blocks</b>: every method, until the server answers, for 30 s at most, plus the time to reconnect. Thread-safe.
- * {@link RemoteConfig#connectAdmin()} opens it. If its server fails or freezes, it continues with the next one. It repeats queries there,
- * but never a change. Example:
+ * <p><b>Blocks</b>: every method, until the server responds, for 30 s at most, plus the time to reconnect. Thread-safe.
+ * {@link RemoteConfig#connectAdmin()} opens it. If its server fails or freezes, it continues with the next one. It
+ * retries queries there, but never a change. Example:
  * <pre>{@code
  * try (RemoteAdmin admin = RemoteConfig.parse("claviger://localhost").connectAdmin()) {
  *     admin.lock("nightly").ifPresent(report -> System.out.println(report.lock().holders()));
@@ -42,8 +42,8 @@ import java.util.function.LongFunction;
  * }
  * }</pre>
  *
- * <p>All methods throw {@link UnavailableException} if the server does not answer, and {@link RejectedException} if it refuses the request.
- * The message is one line.
+ * <p>All methods throw {@link UnavailableException} if the server does not respond, and {@link RejectedException} if it
+ * refuses the request. The message is one line.
  */
 public final class RemoteAdmin implements AutoCloseable {
     private static final OwnerKey HIDDEN = new OwnerKey(0, 0);
@@ -119,10 +119,10 @@ public final class RemoteAdmin implements AutoCloseable {
      * @param age how long it has been held or waiting, in whole seconds
      * @param leaseLeft the remaining time of its lease; empty = it has no lease
      * @param revoked whether an administrator revoked it and its end is awaited
-     * @param actor the job or thread that it belongs to; empty = not told
+     * @param actor the job or thread that it belongs to; empty = not specified
      * @param parked whether it was handed off and not adopted yet
      * @param kept whether the grant has ended and only its minimum hold time is still running; the session is the one that held it
-     * @param key the owner key, a secret; only told over the socket of a server on this machine
+     * @param key the owner key, a secret; only sent over the socket of a server on this machine
      */
     public record Claim(
             long session,
@@ -216,21 +216,21 @@ public final class RemoteAdmin implements AutoCloseable {
     public record LockPage(List<Lock> locks, boolean more) {}
 
     /** Timeout for a response. */
-    private static final long ANSWER_NANOS = 30_000_000_000L;
+    private static final long RESPONSE_TIMEOUT_NANOS = 30_000_000_000L;
 
     /** The leader gives the nodes about two minutes, and may have to finish an earlier comparison first. */
-    private static final long COMPARE_NANOS = 300_000_000_000L;
+    private static final long COMPARE_TIMEOUT_NANOS = 300_000_000_000L;
 
     private static final int NO_WAITERS = 0;
 
-    private final AdminServers servers;
+    private final FailoverAdminConnection servers;
 
-    private RemoteAdmin(AdminServers servers) {
+    private RemoteAdmin(FailoverAdminConnection servers) {
         this.servers = servers;
     }
 
     static RemoteAdmin connect(ClientSettings settings, Connector connector) {
-        return new RemoteAdmin(new AdminServers(settings, connector));
+        return new RemoteAdmin(new FailoverAdminConnection(settings, connector));
     }
 
     /** Returns the server that this object is connected to. */
@@ -247,7 +247,7 @@ public final class RemoteAdmin implements AutoCloseable {
      */
     public LockPage locks(String prefix, String after, int limit) {
         Response.Locks page =
-                (Response.Locks) ask(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
+                (Response.Locks) query(number -> new Request.ListLocks(number, prefix, after, limit, NO_WAITERS));
         return new LockPage(page.locks().stream().map(RemoteAdmin::lockOf).toList(), page.more());
     }
 
@@ -277,7 +277,7 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     private Response.Locks readLock(String name, int maxWaiters) {
-        return (Response.Locks) ask(number -> new Request.ReadLock(number, name, maxWaiters));
+        return (Response.Locks) query(number -> new Request.ReadLock(number, name, maxWaiters));
     }
 
     /** Passes all live sessions to {@code each}, ordered by their ids as unsigned numbers. */
@@ -286,7 +286,7 @@ public final class RemoteAdmin implements AutoCloseable {
         Response.Sessions page;
         do {
             long from = after;
-            page = (Response.Sessions) ask(number -> new Request.ListSessions(number, from, MAX_PAGE));
+            page = (Response.Sessions) query(number -> new Request.ListSessions(number, from, MAX_PAGE));
             for (SessionView session : page.sessions()) {
                 each.accept(sessionOf(session));
                 after = session.id();
@@ -302,16 +302,17 @@ public final class RemoteAdmin implements AutoCloseable {
      * @param limit the maximum number of events, 1 to {@value #MAX_PAGE}
      */
     public HistoryPage history(String name, long before, int limit) {
-        Response.History page = (Response.History) ask(number -> new Request.ReadHistory(number, name, before, limit));
+        Response.History page = (Response.History) query(number -> new Request.ReadHistory(number, name, before, limit));
         return new HistoryPage(page.events(), page.more());
     }
 
     /**
-     * Returns the resources for whose lack the server refuses new requests: {@code disk}, {@code memory} or {@code records}. Later versions
-     * may add others. The list is empty if the server has room, or is too old to tell.
+     * Returns the resources that are full, so that the server refuses new requests: {@code disk}, {@code memory} or
+     * {@code records}. Later versions may add others. The list is empty if the server has room, or is too old to report
+     * it.
      */
     public List<String> fullResources() {
-        return ((Response.Status) ask(Request.ReadStatus::new)).state().full();
+        return ((Response.Status) query(Request.ReadStatus::new)).state().full();
     }
 
     /**
@@ -320,18 +321,18 @@ public final class RemoteAdmin implements AutoCloseable {
      * @return empty for a database, a server before 0.2.0, and a build that does not know it
      */
     public Optional<String> commit() {
-        return Optional.of(((Response.Status) ask(Request.ReadStatus::new)).commit())
+        return Optional.of(((Response.Status) query(Request.ReadStatus::new)).commit())
                 .filter(commit -> !commit.isEmpty());
     }
 
     /** Returns the weaknesses that the server has found in its settings, each with its remedy. A server of 0.1.0 reports none. */
     public List<String> warnings() {
-        return ((Response.Status) ask(Request.ReadStatus::new)).warnings();
+        return ((Response.Status) query(Request.ReadStatus::new)).warnings();
     }
 
     /** Returns the state of the server. */
     public ServerStatus status() {
-        Response.ServerState state = ((Response.Status) ask(Request.ReadStatus::new)).state();
+        Response.ServerState state = ((Response.Status) query(Request.ReadStatus::new)).state();
         return statusOf(state);
     }
 
@@ -349,17 +350,18 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the server is not a node of a cluster
      */
     public List<Node> nodes() {
-        return nodesIn(servers.query(ManageNodes::list, MemberRequests.LIMIT_NANOS));
+        return nodesIn(servers.query(ManageNodes::list, ClusterMembershipClient.TIMEOUT_NANOS));
     }
 
     /**
-     * Returns the nodes of a cluster that could not be asked, as one of its nodes without a leader sees them. Does not block.
+     * Returns the nodes of a cluster that could not be reached, as one of its nodes without a leader sees them. Does
+     * not block.
      *
      * @param failure thrown by {@link RemoteConfig#connectAdmin()}, or by a method of this class
-     * @return empty if no such node has answered
+     * @return empty if no such node has responded
      */
     public static List<Node> nodesOf(UnavailableException failure) {
-        return nodes(NodesSeen.of(failure));
+        return nodes(NodeListCarrierException.of(failure));
     }
 
     /**
@@ -368,14 +370,14 @@ public final class RemoteAdmin implements AutoCloseable {
      * @throws RejectedException if the server is not a node of a cluster
      */
     public List<NodeDetails> nodeDetails() {
-        Response.Nodes answer = (Response.Nodes) servers.query(ManageNodes::list, MemberRequests.LIMIT_NANOS);
-        requireNoProblem(answer.problem());
-        return NodeDetails.of(answer.nodes());
+        Response.Nodes result = (Response.Nodes) servers.query(ManageNodes::list, ClusterMembershipClient.TIMEOUT_NANOS);
+        requireNoProblem(result.problem());
+        return NodeDetails.of(result.nodes());
     }
 
     /** Returns the nodes like {@link #nodesOf}, with their versions. Does not block. */
     public static List<NodeDetails> nodeDetailsOf(UnavailableException failure) {
-        return NodeDetails.of(NodesSeen.of(failure));
+        return NodeDetails.of(NodeListCarrierException.of(failure));
     }
 
     /**
@@ -389,9 +391,9 @@ public final class RemoteAdmin implements AutoCloseable {
         if (nodeDetails().stream().allMatch(node -> node.version().isEmpty())) {
             throw new RejectedException("the leader runs 0.1.0, which cannot compare states. Upgrade it first");
         }
-        Response.Comparison answer = (Response.Comparison) servers.query(Request.CompareStates::new, COMPARE_NANOS);
-        requireNoProblem(answer.problem());
-        return StateComparison.of(answer);
+        Response.Comparison result = (Response.Comparison) servers.query(Request.CompareStates::new, COMPARE_TIMEOUT_NANOS);
+        requireNoProblem(result.problem());
+        return StateComparison.of(result);
     }
 
     private static void requireNoProblem(String problem) {
@@ -406,26 +408,28 @@ public final class RemoteAdmin implements AutoCloseable {
     }
 
     /**
-     * Adds a member to the cluster: a new node, or one whose data directory is new. <b>Blocks</b> until the node has the data and keeps
-     * pace, or the cluster gives up, for an hour at most. The change continues without this client, and the same call then waits for it.
+     * Adds a member to the cluster: a new node, or one whose data directory is new. <b>Blocks</b> until the node has
+     * the data and keeps up with the log, or the cluster gives up, for an hour at most. The change continues without
+     * this client, and the same call then waits for it.
      *
      * @param address its address for the other nodes; empty if it has the address of the member with the same name
      * @param progress gets the state of the node about once a second on this thread, for display, such as {@code lags by 120 entries}
      * @throws RejectedException if the node cannot be added or the change was cancelled, with the reason
-     * @throws UnavailableException if no response came. The message says if the members may have changed
+     * @throws UnavailableException if no response came. The message states whether the members may have changed
      */
     public List<Node> letIn(String node, String address, Consumer<String> progress) {
-        return nodesIn(new MemberRequests(servers).add(node, address, progress));
+        return nodesIn(new ClusterMembershipClient(servers).add(node, address, progress));
     }
 
     /**
      * Removes a node from the cluster. If it leads, another node takes the lead first, as with {@link #lead}.
      *
-     * @throws RejectedException if the node cannot be removed, with the reason; for example, if the nodes that work would be no majority
-     * @throws UnavailableException if no response came. The message says if the members may have changed
+     * @throws RejectedException if the node cannot be removed, with the reason; for example, if the nodes that work
+     *     would not form a quorum
+     * @throws UnavailableException if no response came. The message states whether the members may have changed
      */
     public List<Node> remove(String node) {
-        return nodesIn(new MemberRequests(servers).remove(node));
+        return nodesIn(new ClusterMembershipClient(servers).remove(node));
     }
 
     /**
@@ -434,25 +438,26 @@ public final class RemoteAdmin implements AutoCloseable {
      *
      * @throws RejectedException if the node is not healthy or does not take the lead, if the members are changing, or if the leader is
      *     older than 0.2.0
-     * @throws UnavailableException if no leader answers within about a minute. Repeating the call is harmless
+     * @throws UnavailableException if no leader responds within about a minute. Repeating the call is harmless
      */
     public List<Node> lead(String node) {
-        return nodesIn(new MemberRequests(servers).lead(node));
+        return nodesIn(new ClusterMembershipClient(servers).lead(node));
     }
 
     /**
-     * Cancels the change of members that is under way. The members stay as they were, and the call that began the change fails.
+     * Cancels the change of members that is in progress. The members stay as they were, and the call that began the
+     * change fails.
      *
      * @throws RejectedException if there is no such change, if it is too late, or if the leader is older than 0.2.0
      */
     public List<Node> cancelMemberChange() {
-        return nodesIn(new MemberRequests(servers).cancel());
+        return nodesIn(new ClusterMembershipClient(servers).cancel());
     }
 
     private static List<Node> nodesIn(Response response) {
-        Response.Nodes answer = (Response.Nodes) response;
-        requireNoProblem(answer.problem());
-        return nodes(answer.nodes());
+        Response.Nodes result = (Response.Nodes) response;
+        requireNoProblem(result.problem());
+        return nodes(result.nodes());
     }
 
     private static List<Node> nodes(List<Response.Node> nodes) {
@@ -464,11 +469,11 @@ public final class RemoteAdmin implements AutoCloseable {
     /**
      * Revokes grants of a name.
      *
-     * <p><b>Effect:</b> the server tells the holders at once. {@code urgency} says when the lock becomes free for others. A grant that is
-     * already revoked may be revoked again, with more urgency.
+     * <p><b>Effect:</b> the server notifies the holders at once. {@code urgency} specifies when the lock becomes free
+     * for others. A grant that is already revoked may be revoked again, with more urgency.
      *
      * @return how many grants were revoked; 0 if there were none
-     * @throws UnavailableException if the server could not be asked; nothing was done
+     * @throws UnavailableException if the server could not be reached; nothing was done
      * @throws IndeterminateException if no response came; the grants may have been revoked. Repeating the call is harmless
      * @throws RejectedException if the key is not an owner key, or the server refuses; nothing was done
      */
@@ -481,12 +486,12 @@ public final class RemoteAdmin implements AutoCloseable {
         Command.Urgency when = urgency == Urgency.NOW ? Command.Urgency.NOW : Command.Urgency.WHEN_SAFE;
         Command command = new Command.Revoke(name, key, oldest, newest, when);
         try {
-            Response.Told told =
-                    (Response.Told) servers.change(number -> new Request.Apply(number, command), ANSWER_NANOS);
-            return told.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
-        } catch (EndedException lost) {
+            Response.Told eventResponse =
+                    (Response.Told) servers.change(number -> new Request.Apply(number, command), RESPONSE_TIMEOUT_NANOS);
+            return eventResponse.event() instanceof Event.Revoked revoked ? revoked.count() : 0;
+        } catch (ConnectionEndedException lost) {
             if (lost.ending().reason() == ConnectFailure.RIGHTS) {
-                throw lost.toUser();
+                throw lost.toUserException();
             }
             throw new IndeterminateException(
                     "no response came, so the grants may or may not have been revoked: " + lost.getMessage());
@@ -526,8 +531,8 @@ public final class RemoteAdmin implements AutoCloseable {
         servers.close();
     }
 
-    private Response ask(LongFunction<Request> form) {
-        return servers.query(form, ANSWER_NANOS);
+    private Response query(LongFunction<Request> requestFactory) {
+        return servers.query(requestFactory, RESPONSE_TIMEOUT_NANOS);
     }
 
     private static ServerStatus statusOf(Response.ServerState state) {

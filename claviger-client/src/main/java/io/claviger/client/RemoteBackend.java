@@ -8,7 +8,7 @@ import io.claviger.LockChange;
 import io.claviger.RejectedException;
 import io.claviger.backend.EncodedHandOff;
 import io.claviger.backend.UserCallbacks;
-import io.claviger.client.PendingRequest.Cause;
+import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.LockView.ClaimView;
@@ -40,16 +40,16 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A client of a server, with one session, its waiting requests and its leases. */
 final class RemoteBackend implements LockBackend {
     /** How long {@link #close()} waits for the server's confirmation. Without it, the grants end when the session expires. */
-    private static final long CLOSE_NANOS = 2_000_000_000L;
+    private static final long CLOSE_TIMEOUT_NANOS = 2_000_000_000L;
 
     private final ClientSettings settings;
     private final TimeSource time;
     private final Connector connector;
-    private final Claims claims = new Claims();
+    private final ClientClaimRegistry claims = new ClientClaimRegistry();
     private final ClientSession session;
     private final ClaimContext context;
     private final RemoteKeyValues keyValues;
-    private final LockListing listing;
+    private final LockHolderLister holderLister;
     private final AtomicLong requests = new AtomicLong();
 
     RemoteBackend(ClientSettings settings, TimeSource time, Connector connector) {
@@ -59,7 +59,7 @@ final class RemoteBackend implements LockBackend {
         this.session = new ClientSession(settings, time, connector, claims);
         this.context = new ClaimContext(settings, this, connector, session, session.heartbeats(), claims);
         this.keyValues = new RemoteKeyValues(session);
-        this.listing = new LockListing(() -> RemoteAdmin.connect(settings, connector.another()));
+        this.holderLister = new LockHolderLister(() -> RemoteAdmin.connect(settings, connector.another()));
     }
 
     /** Opens a client. <b>Blocks</b> until its session is open, unless the client connects on first use. */
@@ -95,21 +95,21 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public CompletableFuture<Optional<Lease>> acquire(AcquireRequest request) {
-        RemoteRequest asked = new RemoteRequest(context, requests.incrementAndGet(), request);
-        asked.ask();
-        return asked.outcome();
+        RemoteLockRequest lockRequest = new RemoteLockRequest(context, requests.incrementAndGet(), request);
+        lockRequest.start();
+        return lockRequest.result();
     }
 
     @Override
     public CompletableFuture<Lease> adopt(String text) {
         EncodedHandOff handOff = EncodedHandOff.decode(text);
         // Placeholders: only the server knows the grant's permits and capacity.
-        RemoteRequest asked = new RemoteRequest(
+        RemoteLockRequest lockRequest = new RemoteLockRequest(
                 context,
                 requests.incrementAndGet(),
                 new AcquireRequest(handOff.name(), 1, 1, handOff.options(), Optional.empty()));
-        asked.adopt(handOff.ticket());
-        return asked.outcome().thenApply(Optional::orElseThrow);
+        lockRequest.adopt(handOff.ticket());
+        return lockRequest.result().thenApply(Optional::orElseThrow);
     }
 
     @Override
@@ -120,14 +120,14 @@ final class RemoteBackend implements LockBackend {
                         number -> new Request.FindHolders(number, name),
                         response -> ((Response.Holders) response)
                                 .grants().stream().map(RemoteBackend::holder).toList())
-                .ask();
+                .send();
     }
 
     @Override
-    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int enough) {
+    public CompletableFuture<Map<String, List<Holder>>> holdersByPrefix(String prefix, int holderLimit) {
         return claims.isClosed()
                 ? CompletableFuture.failedFuture(new RejectedException("the client is closed"))
-                : listing.holders(prefix, enough);
+                : holderLister.holders(prefix, holderLimit);
     }
 
     @Override
@@ -165,7 +165,7 @@ final class RemoteBackend implements LockBackend {
 
     @Override
     public void close() {
-        StackReserve.check();
+        StackOverflowGuard.check();
         // Ends the leases first. The end of the session frees their locks for other clients, and no lease may be valid
         // then (S7).
         if (!claims.close()) {
@@ -173,10 +173,10 @@ final class RemoteBackend implements LockBackend {
         }
         CompletableFuture<Void> ended = session.newFuture();
         if (session.isOpenOrAttaching()) {
-            session.submit(new Command.EndSession(Origin.NONE), new Farewell(ended));
+            session.submit(new Command.EndSession(Origin.NONE), new EndSessionReplyHandler(ended));
             awaitQuietly(ended);
         }
-        session.end(Cause.CLOSED, "the client is closed");
+        session.end(FailureCause.CLOSED, "the client is closed");
         connector.close();
     }
 
@@ -186,21 +186,21 @@ final class RemoteBackend implements LockBackend {
         }
         try {
             // Waits even in an interrupted thread. Otherwise the end of the session might never be sent.
-            UserCallbacks.join(ended.orTimeout(CLOSE_NANOS, TimeUnit.NANOSECONDS));
+            UserCallbacks.join(ended.orTimeout(CLOSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS));
         } catch (CompletionException unconfirmed) {
             // Without a confirmation, the session expires at the server.
             return;
         }
     }
 
-    private record Farewell(CompletableFuture<Void> ended) implements PendingRequest.CommandAnswer {
+    private record EndSessionReplyHandler(CompletableFuture<Void> ended) implements PendingRequest.ReplyHandler {
         @Override
-        public void answered(Event event, SendTime sent) {
+        public void onResponse(Event event, SendTime sent) {
             ended.complete(null);
         }
 
         @Override
-        public void failed(PendingRequest.Failure failure) {
+        public void onFailure(PendingRequest.Failure failure) {
             ended.complete(null);
         }
     }
@@ -220,7 +220,7 @@ final class RemoteBackend implements LockBackend {
         return session;
     }
 
-    Claims claims() {
+    ClientClaimRegistry claims() {
         return claims;
     }
 }

@@ -51,7 +51,7 @@ public final class RemoteConfig {
     private final Optional<TlsFiles> tls;
     private final Optional<String> password;
     private final Optional<Path> passwordFile;
-    private final Consumer<String> refusals;
+    private final Consumer<String> refusalListener;
     private final Duration sessionTtl;
     private final Duration connectTimeout;
     private final Optional<String> label;
@@ -65,7 +65,7 @@ public final class RemoteConfig {
         this.tls = builder.tls;
         this.password = builder.password;
         this.passwordFile = builder.passwordFile;
-        this.refusals = builder.refusals;
+        this.refusalListener = builder.refusalListener;
         this.sessionTtl = builder.sessionTtl;
         this.connectTimeout = builder.connectTimeout;
         this.label = builder.label;
@@ -113,10 +113,11 @@ public final class RemoteConfig {
     }
 
     /**
-     * Opens an administrator's connection to the first server that answers. It has no session, so it ignores the session's time to live.
+     * Opens an administrator's connection to the first server that responds. It has no session, so it ignores the
+     * session's time to live.
      *
-     * <p><b>Blocks</b> until a server answers, at most for the connect timeout. Once a server has accepted the connection, it blocks for up
-     * to three times the connect timeout.
+     * <p><b>Blocks</b> until a server responds, at most for the connect timeout. Once a server has accepted the
+     * connection, it blocks for up to three times the connect timeout.
      *
      * @throws io.claviger.UnavailableException if no server could be reached in time
      * @throws io.claviger.RejectedException if the server refuses this client, or is not a Claviger server
@@ -131,7 +132,7 @@ public final class RemoteConfig {
     }
 
     ClientSettings settings() {
-        Credential credential = new Credential(password.orElse(""), passwordFile, refusals);
+        ReloadablePassword credential = new ReloadablePassword(password.orElse(""), passwordFile, refusalListener);
         return new ClientSettings(
                 servers, credential, sessionTtl, connectTimeout, this::label, executor, lazy, failFast);
     }
@@ -142,7 +143,7 @@ public final class RemoteConfig {
      * @throws IllegalArgumentException if a TLS file cannot be used
      */
     SocketConnector newConnector() {
-        return new SocketConnector(tls.map(files -> ClientTls.context(files.ca(), files.certificate(), files.key()))
+        return new SocketConnector(tls.map(files -> ClientTlsFactory.context(files.ca(), files.certificate(), files.key()))
                 .orElse(null));
     }
 
@@ -198,7 +199,7 @@ public final class RemoteConfig {
         private Optional<TlsFiles> tls = Optional.empty();
         private Optional<String> password = Optional.empty();
         private Optional<Path> passwordFile = Optional.empty();
-        private Consumer<String> refusals = reason -> {};
+        private Consumer<String> refusalListener = reason -> {};
         private Duration sessionTtl = DEFAULT_SESSION_TTL;
         private Duration connectTimeout = DEFAULT_CONNECT_TIMEOUT;
         private Optional<String> label = Optional.empty();
@@ -214,7 +215,7 @@ public final class RemoteConfig {
             this.tls = config.tls;
             this.password = config.password;
             this.passwordFile = config.passwordFile;
-            this.refusals = config.refusals;
+            this.refusalListener = config.refusalListener;
             this.sessionTtl = config.sessionTtl;
             this.connectTimeout = config.connectTimeout;
             this.label = config.label;
@@ -274,7 +275,7 @@ public final class RemoteConfig {
          * runs on the {@link #executor}, once until a server accepts the client again. The client keeps trying while its session is valid.
          */
         public Builder onRefusal(Consumer<String> listener) {
-            this.refusals = listener;
+            this.refusalListener = listener;
             return this;
         }
 
@@ -326,7 +327,8 @@ public final class RemoteConfig {
 
         /**
          * Sets the executor for listeners and dependent stages. An executor that runs tasks in the submitting thread is only safe for tasks
-         * that never block. That thread transfers the data of all clients, so a blocking client call in it would wait for ever.
+         * that never block. That thread transfers the data of all clients, so a blocking client call in it would wait
+         * forever.
          */
         public Builder executor(Executor runner) {
             this.executor = runner;

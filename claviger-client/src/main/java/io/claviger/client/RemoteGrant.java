@@ -5,7 +5,7 @@ import io.claviger.LeaseLostException;
 import io.claviger.LossReason;
 import io.claviger.backend.EncodedHandOff;
 import io.claviger.backend.EngineErrorTranslator;
-import io.claviger.client.PendingRequest.Cause;
+import io.claviger.client.PendingRequest.FailureCause;
 import io.claviger.engine.Command;
 import io.claviger.engine.Event;
 import io.claviger.engine.Origin;
@@ -21,23 +21,23 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
-/** A grant of the server. */
+/** The client's side of a grant that a server has made. It renews, releases and hands off the grant. */
 final class RemoteGrant implements Grant, ClaimHandle {
     private final ClaimContext context;
-    private final Outbox outbox;
+    private final RequestSender sender;
     private final long number;
     private final AcquireRequest request;
-    private final LeaseTime leaseTime;
+    private final LeaseValidityTracker validity;
     private final OwnerKey key;
     private final BackendLease lease;
 
     RemoteGrant(
-            ClaimContext context, long number, AcquireRequest request, LeaseTime leaseTime, OwnerKey key, long token) {
+            ClaimContext context, long number, AcquireRequest request, LeaseValidityTracker validity, OwnerKey key, long token) {
         this.context = context;
-        this.outbox = context.outbox();
+        this.sender = context.sender();
         this.number = number;
         this.request = request;
-        this.leaseTime = leaseTime;
+        this.validity = validity;
         this.key = key;
         this.lease = new BackendLease(context.backend(), this, request.name(), token, request.isExclusive());
     }
@@ -70,7 +70,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
     }
 
     @Override
-    public void sessionOver(LossReason reason) {
+    public void sessionEnded(LossReason reason) {
         lease.lose(reason);
     }
 
@@ -88,30 +88,30 @@ final class RemoteGrant implements Grant, ClaimHandle {
 
     @Override
     public long leaseNanos() {
-        return leaseTime.leaseNanos();
+        return validity.leaseNanos();
     }
 
     @Override
     public long leftNanos() {
-        return leaseTime.leftNanos();
+        return validity.leftNanos();
     }
 
     @Override
     public LossReason overdueReason() {
-        return leaseTime.overdueReason();
+        return validity.overdueReason();
     }
 
     @Override
     public CompletableFuture<Boolean> renew(long leaseNanos) {
         // The validity ends with the lease or the session, whichever ends first. So both are renewed.
-        outbox.heartbeat();
+        sender.heartbeat();
         if (leaseNanos != 0) {
-            leaseTime.renewing(leaseNanos);
+            validity.renewing(leaseNanos);
             lease.watch();
         }
         return submit("renewed", new Command.Renew(Origin.NONE, key, leaseNanos), (event, sent) -> {
             if (event instanceof Event.Renewed renewed) {
-                leaseTime.renewed(sent, renewed.leaseNanos());
+                validity.renewed(sent, renewed.leaseNanos());
                 return true;
             }
             return false;
@@ -122,7 +122,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
     public CompletableFuture<Boolean> release(boolean unused, Optional<LossReason> lost) {
         if (lost.isPresent() && unused) {
             // The minimum time may still be running at the server.
-            outbox.giveBack(key);
+            sender.releaseUnused(key);
         } else if (lost.isEmpty() || lost.get() == LossReason.REVOKED) {
             // The server waits for the release of a revoked grant.
             return submit(
@@ -135,7 +135,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
 
     @Override
     public CompletableFuture<Optional<String>> handOff(Duration adoptable) {
-        EncodedHandOff text = new EncodedHandOff(request.name(), Keys.next(), request.options());
+        EncodedHandOff text = new EncodedHandOff(request.name(), OwnerKeyGenerator.next(), request.options());
         Command command = new Command.HandOff(Origin.NONE, key, text.ticket(), adoptable.toNanos());
         CompletableFuture<Optional<String>> done = submit("handed off", command, (event, sent) -> {
             if (event instanceof Event.HandedOff) {
@@ -153,7 +153,7 @@ final class RemoteGrant implements Grant, ClaimHandle {
             // The holder has stopped, and the server may refuse the hand-off, also after the caller has given up.
             // If an administrator has revoked the grant, this release confirms it. After a hand-off, it does nothing.
             if (failure != null || handedOff.isEmpty()) {
-                releaseUnasked();
+                releaseAfterLoss();
             }
         });
     }
@@ -161,27 +161,27 @@ final class RemoteGrant implements Grant, ClaimHandle {
     /** If only the validity has ended, the server gets a release after the grant could have expired there. */
     @Override
     public void ended(boolean overdue) {
-        context.claims().forget(key);
-        leaseTime.end();
+        context.claims().unregister(key);
+        validity.end();
         // Without heartbeats, a manual lease ends at the server by itself.
         if (overdue && !request.isManual()) {
-            long length = leaseTime.leaseNanos();
-            long longest = length == 0 ? context.settings().sessionTtl().toNanos() : length;
-            context.time().schedule(this::releaseUnasked, Validity.marginNanos(longest));
+            long length = validity.leaseNanos();
+            long maxNanos = length == 0 ? context.settings().sessionTtl().toNanos() : length;
+            context.time().schedule(this::releaseAfterLoss, Validity.marginNanos(maxNanos));
         }
     }
 
     /**
-     * Tells the server that this client does not hold the grant any more. The server may have renewed it by a heartbeat
-     * whose response was lost.
+     * Notifies the server that this client does not hold the grant any more. The server may have renewed it by a
+     * heartbeat whose response was lost.
      */
-    private void releaseUnasked() {
-        outbox.submit(new Command.Release(Origin.NONE, key), PendingRequest.IGNORED);
+    private void releaseAfterLoss() {
+        sender.submit(new Command.Release(Origin.NONE, key), PendingRequest.IGNORED);
     }
 
     @Override
     public <T> CompletableFuture<T> newFuture() {
-        return outbox.newFuture();
+        return sender.newFuture();
     }
 
     @Override
@@ -192,14 +192,14 @@ final class RemoteGrant implements Grant, ClaimHandle {
     /**
      * Sends a command for this grant.
      *
-     * @param what what the command does to the lease, for the message of a missing response
+     * @param action what the command does to the lease, for the message of a missing response
      * @param result makes the result from the response and the time at which the command was sent
      */
-    private <T> CompletableFuture<T> submit(String what, Command command, BiFunction<Event, SendTime, T> result) {
+    private <T> CompletableFuture<T> submit(String action, Command command, BiFunction<Event, SendTime, T> result) {
         CompletableFuture<T> done = new CompletableFuture<>();
-        outbox.submit(command, new PendingRequest.CommandAnswer() {
+        sender.submit(command, new PendingRequest.ReplyHandler() {
             @Override
-            public void answered(Event event, SendTime sent) {
+            public void onResponse(Event event, SendTime sent) {
                 try {
                     done.complete(result.apply(event, sent));
                 } catch (LeaseLostException lost) {
@@ -208,11 +208,11 @@ final class RemoteGrant implements Grant, ClaimHandle {
             }
 
             @Override
-            public void failed(PendingRequest.Failure failure) {
+            public void onFailure(PendingRequest.Failure failure) {
                 done.completeExceptionally(
-                        failure.cause() == Cause.CLOSED
+                        failure.cause() == FailureCause.CLOSED
                                 ? new LeaseLostException(request.name(), LossReason.CLIENT_CLOSED)
-                                : new IndeterminateException("the lease on '" + request.name() + "' was perhaps " + what
+                                : new IndeterminateException("the lease on '" + request.name() + "' was perhaps " + action
                                         + ": " + failure.message()));
             }
         });

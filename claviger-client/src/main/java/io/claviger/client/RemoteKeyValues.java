@@ -27,26 +27,26 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Accesses the records of a server. Writes are numbered commands of the session; reads are queries in it. */
 final class RemoteKeyValues implements KeyValueBackend {
     /**
-     * Maximum size of all values that are queued or not answered yet: 64 MiB. More writes are rejected, so a client cannot write faster
-     * than the network.
+     * Maximum size of all values that are queued or in flight: 64 MiB. More writes are rejected, so a client cannot
+     * write faster than the network.
      */
-    static final long MAX_BYTES_UNDER_WAY = 64L * 1024 * 1024;
+    static final long MAX_PENDING_BYTES = 64L * 1024 * 1024;
 
-    private final Outbox outbox;
-    private final AtomicLong bytesUnderWay = new AtomicLong();
+    private final RequestSender sender;
+    private final AtomicLong pendingBytes = new AtomicLong();
 
-    RemoteKeyValues(Outbox outbox) {
-        this.outbox = outbox;
+    RemoteKeyValues(RequestSender sender) {
+        this.sender = sender;
     }
 
     @Override
     public CompletableFuture<Optional<Entry>> put(PutRequest request) {
-        StackReserve.check();
+        StackOverflowGuard.check();
         int length = request.value().length();
-        if (bytesUnderWay.addAndGet(length) > MAX_BYTES_UNDER_WAY) {
-            bytesUnderWay.addAndGet(-length);
+        if (pendingBytes.addAndGet(length) > MAX_PENDING_BYTES) {
+            pendingBytes.addAndGet(-length);
             return CompletableFuture.failedFuture(new RejectedException("'" + request.key()
-                    + "' was not written: values of " + MAX_BYTES_UNDER_WAY
+                    + "' was not written: values of " + MAX_PENDING_BYTES
                     + " bytes are on their way, which is the limit; wait for some of them"));
         }
         Optional<Duration> timeToLive = request.options().timeToLive();
@@ -57,16 +57,16 @@ final class RemoteKeyValues implements KeyValueBackend {
                 timeToLive.map(Duration::toNanos).orElse(0L),
                 request.expectedVersion().orElse(Command.ANY_VERSION),
                 guard(request.guard()));
-        RecordWrite<Optional<Entry>> write = new RecordWrite<>(
-                outbox,
+        PendingRecordWrite<Optional<Entry>> write = new PendingRecordWrite<>(
+                sender,
                 command,
                 request.key(),
                 request.guard(),
                 event -> event instanceof Event.RecordPut put
                         ? Optional.of(new Entry(request.key(), request.value(), put.version(), timeToLive))
                         : Optional.empty());
-        CompletableFuture<Optional<Entry>> outcome = write.ask();
-        var unused = outcome.whenComplete((entry, failure) -> bytesUnderWay.addAndGet(-length));
+        CompletableFuture<Optional<Entry>> outcome = write.send();
+        var unused = outcome.whenComplete((entry, failure) -> pendingBytes.addAndGet(-length));
         return outcome;
     }
 
@@ -77,13 +77,13 @@ final class RemoteKeyValues implements KeyValueBackend {
                 request.key(),
                 request.expectedVersion().orElse(Command.ANY_VERSION),
                 guard(request.guard()));
-        return new RecordWrite<>(
-                        outbox,
+        return new PendingRecordWrite<>(
+                        sender,
                         command,
                         request.key(),
                         request.guard(),
                         event -> event instanceof Event.RecordDeleted deleted && deleted.version() != 0)
-                .ask();
+                .send();
     }
 
     private static Optional<Guard> guard(Optional<WriteGuard> guard) {
@@ -103,21 +103,21 @@ final class RemoteKeyValues implements KeyValueBackend {
 
     private CompletableFuture<List<RecordView>> read(String key, boolean withValue) {
         return new PendingQuery<>(
-                        outbox,
+                        sender,
                         "the record '" + key + "'",
                         number -> new Request.ReadRecord(number, key, withValue),
                         response -> ((Response.Records) response).records())
-                .ask();
+                .send();
     }
 
     @Override
     public CompletableFuture<Page> list(String prefix, ListOptions options) {
         return new PendingQuery<>(
-                        outbox,
+                        sender,
                         "the records of '" + prefix + "'",
                         number -> new Request.ListRecords(number, prefix, options.after(), options.limit()),
                         response -> page((Response.Records) response))
-                .ask();
+                .send();
     }
 
     private static Page page(Response.Records listed) {
@@ -127,8 +127,8 @@ final class RemoteKeyValues implements KeyValueBackend {
                 entries, more ? Optional.of(entries.get(entries.size() - 1).key()) : Optional.empty());
     }
 
-    /** Returns the size of all values that are queued or not answered yet, in bytes. */
-    long bytesUnderWay() {
-        return bytesUnderWay.get();
+    /** Returns the size of all values that are queued or in flight, in bytes. */
+    long pendingBytes() {
+        return pendingBytes.get();
     }
 }

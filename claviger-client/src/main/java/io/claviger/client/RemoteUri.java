@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads a server's URI. */
+/** Parses a server's URI into a client's configuration. */
 final class RemoteUri {
     static final String SCHEME = "claviger";
 
@@ -29,22 +29,22 @@ final class RemoteUri {
 
     static RemoteConfig parse(String text) {
         String uri = StrayCharacters.remove(text);
-        int question = uri.indexOf('?');
-        String place = StrayCharacters.trim(question < 0 ? uri : uri.substring(0, question));
+        int queryStart = uri.indexOf('?');
+        String location = StrayCharacters.trim(queryStart < 0 ? uri : uri.substring(0, queryStart));
         RemoteConfig.Builder builder = RemoteConfig.builder();
-        if (place.startsWith(SOCKET_START)
-                || place.startsWith(SOCKET_SCHEME + ":~")
-                || place.startsWith(SOCKET_SCHEME + ":$")) {
-            Path file = new FileNames(System.getenv()).file(place.substring(SOCKET_SCHEME.length() + 1));
+        if (location.startsWith(SOCKET_START)
+                || location.startsWith(SOCKET_SCHEME + ":~")
+                || location.startsWith(SOCKET_SCHEME + ":$")) {
+            Path file = new FileNames(System.getenv()).file(location.substring(SOCKET_SCHEME.length() + 1));
             builder.servers(List.of(ServerAddress.ofSocket(file)));
-        } else if (place.startsWith(START)) {
-            builder.servers(servers(place.substring(START.length()), uri));
+        } else if (location.startsWith(START)) {
+            builder.servers(servers(location.substring(START.length()), uri));
         } else {
             throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " is no address of a server: " + FORM
                     + " or " + SOCKET_START + "ABSOLUTE/PATH");
         }
-        if (question >= 0) {
-            apply(UrlOptions.parse(uri.substring(question + 1), "an address", OPTIONS), builder);
+        if (queryStart >= 0) {
+            apply(UrlOptions.parse(uri.substring(queryStart + 1), "an address", OPTIONS), builder);
         }
         return builder.build();
     }

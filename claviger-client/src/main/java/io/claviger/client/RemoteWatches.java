@@ -25,16 +25,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of a client. A server knows a watch only for one connection, so each new connection asks again, from the watch's
- * position (W3). Each may also lead to a server of another version. If that has no watches, they poll. The state is confined to the loop.
+ * Keeps the watches of a client running across connections. A server knows a watch only for one connection, so each new
+ * connection requests it again, from the watch's position (W3). A new connection may also lead to a server of another
+ * version. If that server does not support watches, they poll. The state is confined to the loop.
  */
 final class RemoteWatches {
     private final Connector connector;
     private final TimeSource time;
     private final Executor callbacks;
-    private final Session session;
+    private final WatchTransport session;
 
-    private final Map<Long, Feed<?>> open = new LinkedHashMap<>();
+    private final Map<Long, WatchFeed<?>> open = new LinkedHashMap<>();
     private final AtomicLong ids = new AtomicLong();
     private volatile boolean pushed = true;
     private @Nullable String endReason;
@@ -48,18 +49,18 @@ final class RemoteWatches {
     private boolean isOutageLogged;
 
     /** The session of the client. */
-    interface Session {
+    interface WatchTransport {
         /** Sends a request, if the server has accepted the connection and has watches. */
         void send(Request request);
 
-        /** Returns whether the server has stopped answering on a connection that stays open. Thread-safe. */
+        /** Returns whether the server has stopped responding on a connection that stays open. Thread-safe. */
         boolean isSilent();
 
         /** Returns why there is no connection. */
-        String trouble();
+        String lastError();
     }
 
-    RemoteWatches(Connector connector, TimeSource time, Executor callbacks, Session session) {
+    RemoteWatches(Connector connector, TimeSource time, Executor callbacks, WatchTransport session) {
         this.connector = connector;
         this.time = time;
         this.callbacks = callbacks;
@@ -69,7 +70,7 @@ final class RemoteWatches {
     /** Returns a new feed. Thread-safe. */
     <C> ChangeFeed<C> feed(
             Selection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
-        return new Feed<>(selection, events, polling);
+        return new WatchFeed<>(selection, events, polling);
     }
 
     /** Returns whether the latest server has watches. Thread-safe. */
@@ -92,11 +93,11 @@ final class RemoteWatches {
         boolean pollsAlready = !pushed;
         pushed = level > Protocol.LEVEL_WITHOUT_WATCHES;
         if (pushed || !pollsAlready) {
-            List.copyOf(open.values()).forEach(Feed::ask);
+            List.copyOf(open.values()).forEach(WatchFeed::requestChanges);
         }
     }
 
-    /** Notes that the connection has ended. Thread-safe. */
+    /** Records that the connection has ended. Thread-safe. */
     void disconnected() {
         connection = 0;
         if (isUsed) {
@@ -113,8 +114,8 @@ final class RemoteWatches {
     private void logOutage() {
         if (outage != null && !open.isEmpty()) {
             isOutageLogged = true;
-            String trouble = session.trouble();
-            log(() -> WatchLog.interrupted(trouble));
+            String lastError = session.lastError();
+            log(() -> WatchLog.interrupted(lastError));
         }
         stopOutage();
     }
@@ -131,14 +132,14 @@ final class RemoteWatches {
         UserCallbacks.run(callbacks, line);
     }
 
-    void answered(Response.OfWatch answer) {
-        Feed<?> feed = open.get(answer.watch());
+    void onResponse(Response.OfWatch response) {
+        WatchFeed<?> feed = open.get(response.watch());
         if (feed == null) {
             return;
         }
-        if (answer instanceof Response.Changes changes) {
+        if (response instanceof Response.Changes changes) {
             feed.received(changes);
-        } else if (answer instanceof Response.WatchRefused refused) {
+        } else if (response instanceof Response.WatchRefused refused) {
             RejectedException failure = new RejectedException(refused.message());
             feed.fail(
                     switch (refused.reason()) {
@@ -154,29 +155,29 @@ final class RemoteWatches {
         connector.execute(() -> {
             endReason = reason;
             stopOutage();
-            List.copyOf(open.values()).forEach(Feed::ask);
+            List.copyOf(open.values()).forEach(WatchFeed::requestChanges);
         });
     }
 
-    private final class Feed<C> implements ChangeFeed<C> {
+    private final class WatchFeed<C> implements ChangeFeed<C> {
         private final long id = ids.incrementAndGet();
         private final Selection selection;
         private final Function<ChangeBatch, List<C>> events;
         private final Supplier<ChangeFeed<C>> polling;
         private volatile @Nullable ChangeFeed<C> poller;
-        private @Nullable CompletableFuture<List<C>> asked;
+        private @Nullable CompletableFuture<List<C>> pendingFuture;
         private long position;
         private long view;
         private boolean closed;
         private volatile boolean partial;
 
         /** The latest connection whose server had no further changes. */
-        private int answeredOn;
+        private int caughtUpOn;
 
-        /** The same, once the listener has handled that answer. */
+        /** The same connection, once the listener has handled that response. */
         private volatile int currentOn;
 
-        Feed(Selection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
+        WatchFeed(Selection selection, Function<ChangeBatch, List<C>> events, Supplier<ChangeFeed<C>> polling) {
             this.selection = selection;
             this.events = events;
             this.polling = polling;
@@ -184,14 +185,14 @@ final class RemoteWatches {
 
         @Override
         public CompletableFuture<List<C>> next() {
-            CompletableFuture<List<C>> next = new AnswerFuture<>(connector);
+            CompletableFuture<List<C>> next = new ResponseFuture<>(connector);
             connector.execute(() -> {
                 if (!closed) {
                     open.put(id, this);
-                    asked = next;
+                    pendingFuture = next;
                     isUsed = true;
                     timeOutage();
-                    ask();
+                    requestChanges();
                 }
             });
             return next;
@@ -209,15 +210,15 @@ final class RemoteWatches {
             return partial;
         }
 
-        private void ask() {
-            if (asked == null) {
+        private void requestChanges() {
+            if (pendingFuture == null) {
                 return;
             }
             if (endReason != null) {
                 fail(new RejectedException(endReason));
             } else if (pushed) {
                 stopPolling();
-                currentOn = answeredOn;
+                currentOn = caughtUpOn;
                 session.send(new Request.Watch(id, selection, position, view));
             } else {
                 poll();
@@ -228,9 +229,9 @@ final class RemoteWatches {
             position = changes.batch().position();
             view = changes.view();
             partial = changes.partial();
-            answeredOn = changes.more() ? answeredOn : connection;
+            caughtUpOn = changes.more() ? caughtUpOn : connection;
             if (changes.batch().isEmpty()) {
-                ask();
+                requestChanges();
             } else {
                 complete(events.apply(changes.batch()));
             }
@@ -261,16 +262,16 @@ final class RemoteWatches {
         }
 
         private void complete(List<C> found) {
-            takeAsked().ifPresent(next -> next.complete(found));
+            takePendingFuture().ifPresent(next -> next.complete(found));
         }
 
         private void fail(Throwable failure) {
-            takeAsked().ifPresent(next -> next.completeExceptionally(failure));
+            takePendingFuture().ifPresent(next -> next.completeExceptionally(failure));
         }
 
-        private Optional<CompletableFuture<List<C>>> takeAsked() {
-            Optional<CompletableFuture<List<C>>> next = Optional.ofNullable(asked);
-            asked = null;
+        private Optional<CompletableFuture<List<C>>> takePendingFuture() {
+            Optional<CompletableFuture<List<C>>> next = Optional.ofNullable(pendingFuture);
+            pendingFuture = null;
             return next;
         }
 
@@ -278,7 +279,7 @@ final class RemoteWatches {
         public void close() {
             connector.execute(() -> {
                 closed = true;
-                asked = null;
+                pendingFuture = null;
                 stopPolling();
                 if (open.remove(id) != null) {
                     session.send(new Request.Unwatch(id));

@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the requests of a session, keeps the sent ones until they are answered, and makes frames of them. A request gets its number when
- * it is first sent, and keeps it when it is sent again. Guarded by its owner.
+ * Queues the requests of a session, keeps the sent ones until their responses arrive, and makes frames of them. A
+ * request gets its number when it is first sent, and keeps it when it is sent again. Guarded by its owner's lock.
  */
 final class SendQueue {
     /** The command that renews a session. */
@@ -35,26 +35,26 @@ final class SendQueue {
     private static final int KEPT_BYTES = 16 * 1024;
 
     /** Receives the number of each frame that carries a heartbeat. */
-    interface HeartbeatSent {
+    interface HeartbeatSentListener {
         void sent(long frame, SendTime time);
     }
 
-    private final HeartbeatSent heartbeatSent;
+    private final HeartbeatSentListener heartbeatSent;
     private final ArrayDeque<PendingRequest> unsent = new ArrayDeque<>();
     private final ArrayDeque<PendingRequest> resend = new ArrayDeque<>();
     private final ArrayDeque<Request> unnumbered = new ArrayDeque<>();
-    private final Unanswered unanswered = new Unanswered();
+    private final InFlightRequestBuffer inFlight = new InFlightRequestBuffer();
 
     /** The times at which the newest frames were sent, by their numbers. The server's responses refer to these frames. */
     private final TreeMap<Long, SendTime> times = new TreeMap<>();
 
     private final ByteWriter out = new ByteWriter();
 
-    /** The highest request number in each unanswered frame. */
-    private final ArrayDeque<Long> underWay = new ArrayDeque<>();
+    /** The highest request number in each frame in flight. */
+    private final ArrayDeque<Long> framesInFlight = new ArrayDeque<>();
 
-    private final int maxUnderWay;
-    private final Gathering gathering;
+    private final int maxFramesInFlight;
+    private final RequestBatchingPolicy batching;
 
     private long frame;
     private boolean heldBack;
@@ -63,15 +63,15 @@ final class SendQueue {
     private long firstOfConnection = 1;
 
     /** Creates a queue; see {@link Connector#framesUnderWay}. */
-    SendQueue(HeartbeatSent heartbeatSent, int maxUnderWay, Gathering gathering) {
-        this.gathering = gathering;
-        this.maxUnderWay = maxUnderWay;
+    SendQueue(HeartbeatSentListener heartbeatSent, int maxFramesInFlight, RequestBatchingPolicy batching) {
+        this.batching = batching;
+        this.maxFramesInFlight = maxFramesInFlight;
         this.heartbeatSent = heartbeatSent;
     }
 
     void add(PendingRequest request) {
         unsent.add(request);
-        gathering.asked();
+        batching.onRequest();
     }
 
     void addUnnumbered(Request request) {
@@ -88,7 +88,7 @@ final class SendQueue {
     }
 
     /** Removes a request from the queue. Returns false if it is not there, or was ever sent. */
-    boolean takeBack(PendingRequest request) {
+    boolean removeUnsent(PendingRequest request) {
         return request.sent == null && unsent.remove(request);
     }
 
@@ -102,14 +102,17 @@ final class SendQueue {
         return end(begin);
     }
 
-    /** Makes a frame without requests, which the server answers at once. The buffer is valid until the next frame is made. */
+    /**
+     * Makes a frame without requests, to which the server responds at once. The buffer is valid until the next frame is
+     * made.
+     */
     ByteBuffer ping() {
         return end(begin());
     }
 
     private int begin() {
         out.clear(KEPT_BYTES);
-        return ClientFrame.begin(++frame, unanswered.floor(), out);
+        return ClientFrame.begin(++frame, inFlight.floor(), out);
     }
 
     private ByteBuffer end(int begin) {
@@ -117,12 +120,15 @@ final class SendQueue {
         return out.asBuffer();
     }
 
-    /** Prepares the queue for a new connection: asks which grants are still held, and sends the unanswered requests again. */
-    void startOver(List<OwnerKey> held) {
-        firstOfConnection = unanswered.nextNumber();
+    /**
+     * Prepares the queue for a new connection: queries which grants are still held, and sends the pending requests
+     * again.
+     */
+    void prepareResend(List<OwnerKey> held) {
+        firstOfConnection = inFlight.nextNumber();
         resend.clear();
         unnumbered.clear();
-        resend.addAll(unanswered.all());
+        resend.addAll(inFlight.all());
         for (int from = 0; from < held.size(); from += Protocol.MAX_VERIFIED_KEYS) {
             unnumbered.add(new Request.Verify(
                     List.copyOf(held.subList(from, Math.min(held.size(), from + Protocol.MAX_VERIFIED_KEYS)))));
@@ -131,18 +137,18 @@ final class SendQueue {
 
     /** Marks the requests first sent on a refused connection as not sent. The server has applied none of them. */
     void connectionRefused() {
-        unanswered.all().stream()
+        inFlight.all().stream()
                 .filter(request -> request.sequence >= firstOfConnection)
                 .forEach(request -> request.sent = null);
     }
 
-    /** Returns whether a numbered request is unsent or unanswered. */
+    /** Returns whether a numbered request is unsent or in flight. */
     boolean hasRequests() {
-        return !unsent.isEmpty() || unanswered.span() > 0;
+        return !unsent.isEmpty() || inFlight.span() > 0;
     }
 
-    List<PendingRequest> unanswered() {
-        return unanswered.all();
+    List<PendingRequest> inFlight() {
+        return inFlight.all();
     }
 
     List<PendingRequest> unsent() {
@@ -155,17 +161,17 @@ final class SendQueue {
 
     /** Returns whether the next frame should wait a moment for more requests. Heartbeats and repeated requests never wait. */
     boolean awaitsCallers() {
-        return unnumbered.isEmpty() && resend.isEmpty() && gathering.awaitsCallers();
+        return unnumbered.isEmpty() && resend.isEmpty() && batching.awaitsCallers();
     }
 
     private boolean takesUnsent() {
-        return !heldBack && underWay.size() < (gathering.isActive() ? 1 : maxUnderWay) && !unanswered.isFull();
+        return !heldBack && framesInFlight.size() < (batching.isActive() ? 1 : maxFramesInFlight) && !inFlight.isFull();
     }
 
     /** Makes the next frame. The buffer is valid until another frame is made. */
     ByteBuffer next(SendTime now) {
         boolean fresh = takesUnsent();
-        long newest = unanswered.nextNumber() - 1;
+        long newest = inFlight.nextNumber() - 1;
         int begin = begin();
         boolean applies = false;
         for (int i = 0; i < MAX_REQUESTS_PER_FRAME && out.size() < MAX_BYTES_PER_FRAME; i++) {
@@ -183,8 +189,8 @@ final class SendQueue {
             // The server never names a frame that only has queries.
             times.put(frame, now);
         }
-        if (unanswered.nextNumber() - 1 > newest) {
-            underWay.add(unanswered.nextNumber() - 1);
+        if (inFlight.nextNumber() - 1 > newest) {
+            framesInFlight.add(inFlight.nextNumber() - 1);
         }
         return end(begin);
     }
@@ -194,40 +200,40 @@ final class SendQueue {
         if (plain != null) {
             return plain;
         }
-        PendingRequest again = resend.poll();
-        if (again != null) {
+        PendingRequest retry = resend.poll();
+        if (retry != null) {
             // A request of a refused connection counts as not sent. So its validity counts from now, not from the
             // response (S7).
-            again.sent = again.sent == null ? now : again.sent;
-            return again.request();
+            retry.sent = retry.sent == null ? now : retry.sent;
+            return retry.request();
         }
-        PendingRequest first = fresh && !unanswered.isFull() ? unsent.poll() : null;
+        PendingRequest first = fresh && !inFlight.isFull() ? unsent.poll() : null;
         if (first == null) {
             return null;
         }
-        unanswered.add(first);
+        inFlight.add(first);
         first.sent = now;
         return first.request();
     }
 
     /** Makes the frame that ends the session. */
-    ByteBuffer farewell() {
+    ByteBuffer endSessionFrame() {
         int begin = begin();
-        ClientFrame.write(new Request.Apply(unanswered.nextNumber(), new Command.EndSession(Origin.NONE)), out);
+        ClientFrame.write(new Request.Apply(inFlight.nextNumber(), new Command.EndSession(Origin.NONE)), out);
         return end(begin);
     }
 
-    // ------------------------------------------------------------------------------------------ answers
+    // ------------------------------------------------------------------------------------------ responses
 
-    /** Removes the answered request and returns it. Returns null if it was already answered. */
+    /** Removes the request that a response belongs to, and returns it. Returns null if it has already completed. */
     @Nullable
-    PendingRequest answered(Response response) {
-        PendingRequest request = unanswered.remove(response.sequence());
-        while (!underWay.isEmpty() && underWay.getFirst() <= unanswered.floor()) {
-            underWay.removeFirst();
+    PendingRequest complete(Response response) {
+        PendingRequest request = inFlight.remove(response.sequence());
+        while (!framesInFlight.isEmpty() && framesInFlight.getFirst() <= inFlight.floor()) {
+            framesInFlight.removeFirst();
         }
         if (request != null && request.sent != null) {
-            gathering.answered(request.sent.nanos(), unsent.size() + unanswered.span());
+            batching.onResponse(request.sent.nanos(), unsent.size() + inFlight.span());
         }
         return request;
     }
@@ -273,16 +279,16 @@ final class SendQueue {
         return stale;
     }
 
-    /** Removes all requests and starts the numbers at 1 again. Returns the unanswered requests, sent or not. */
+    /** Removes all requests and starts the numbers at 1 again. Returns the pending requests, sent or not. */
     List<PendingRequest> clear() {
-        List<PendingRequest> dropped = new ArrayList<>(unanswered.all());
+        List<PendingRequest> dropped = new ArrayList<>(inFlight.all());
         dropped.addAll(unsent);
         unsent.clear();
         resend.clear();
         unnumbered.clear();
-        unanswered.clear();
-        underWay.clear();
-        gathering.stop();
+        inFlight.clear();
+        framesInFlight.clear();
+        batching.stop();
         times.clear();
         frame = 0;
         return dropped;

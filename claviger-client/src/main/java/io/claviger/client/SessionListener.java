@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Receives a session's events about grants and waiting requests, on the loop. Only {@link #held} is called under the session's monitor. */
 interface SessionListener {
 
-    /** Returns the owner keys of all held grants. A new connection asks the server which of them are still held. */
+    /** Returns the owner keys of all held grants. A new connection queries the server which of them are still held. */
     List<OwnerKey> held();
 
     /** Returns whether there is a grant. Takes constant time. */
@@ -39,7 +39,7 @@ interface SessionListener {
     void lost(OwnerKey key, LossReason reason);
 
     /** Called when the session and all its grants have ended. Waiting requests must be sent again, in the next session. */
-    void sessionOver(LossReason reason);
+    void sessionEnded(LossReason reason);
 
     /** Called when no session could be opened for too long. Waiting requests fail, unless they outlast a failover. */
     void unreachable(PendingRequest.Failure failure);

@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * <p><b>One caller.</b> Waking threads would take most of the time of a request. So while one thread at a time waits for responses, it writes
  * and reads the socket itself.
  *
- * <p><b>Several callers.</b> If several threads wait at once, the {@link BackgroundThread} writes and reads for all of them. Then one frame
+ * <p><b>Several callers.</b> If several threads wait at once, the {@link BackgroundIoThread} writes and reads for all of them. Then one frame
  * carries many requests, and no caller has to wait until another one has woken all the others. It does the same for asynchronous calls.
  *
  * <p><b>The loop.</b> Any thread may run the queued tasks, but only one thread at a time. While a thread runs them, it is on the loop.
- * After a number of tasks it passes the rest to the background thread, so no caller works for the others for ever. With several callers,
- * the background thread runs all tasks.
+ * After a number of tasks it leaves the rest to the background thread, so no caller works for the others forever. With
+ * several callers, the background thread runs all tasks.
  *
  * <p><b>Failures.</b> An exception in a task must not reach the thread that happens to run the task. It ends the connection instead. The
  * next connection finds out which requests were applied.
@@ -35,13 +35,13 @@ final class SocketConnector implements Connector {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicReference<@Nullable Thread> runner = new AtomicReference<>();
 
-    /** Whether the background thread was asked to run the tasks, and has not begun yet. */
-    private final AtomicBoolean called = new AtomicBoolean();
+    /** Whether the background thread was requested to run the tasks, and has not begun yet. */
+    private final AtomicBoolean backgroundRequested = new AtomicBoolean();
 
-    private final SocketSharing sharing = new SocketSharing();
+    private final SocketSharingPolicy sharing = new SocketSharingPolicy();
 
     /** For callers that wait for the background thread. */
-    private final Polling polling = new Polling(Polling.SHARED_NANOS);
+    private final SpinWaitPolicy spinWait = new SpinWaitPolicy(SpinWaitPolicy.SHARED_NANOS);
 
     private volatile @Nullable SocketStream current;
     private volatile @Nullable Throwable broken;
@@ -55,7 +55,7 @@ final class SocketConnector implements Connector {
     SocketConnector(@Nullable SSLContext tls) {
         this.tls = tls;
         // Starts the background thread here, so that the caller of connect learns if it cannot start.
-        var unused = BackgroundThread.instance();
+        var unused = BackgroundIoThread.instance();
     }
 
     // ------------------------------------------------------------------------------------------ the loop
@@ -64,9 +64,9 @@ final class SocketConnector implements Connector {
     public void execute(Runnable task) {
         tasks.add(task);
         // A virtual thread could lose its carrier thread while it runs the tasks, and all others would wait.
-        if (BackgroundThread.isCurrent() || (!isShared() && !isVirtual(Thread.currentThread()))) {
+        if (BackgroundIoThread.isCurrent() || (!isShared() && !isVirtual(Thread.currentThread()))) {
             runTasks();
-        } else if (runner.get() == null && called.compareAndSet(false, true)) {
+        } else if (runner.get() == null && backgroundRequested.compareAndSet(false, true)) {
             // A thread that runs tasks now will find this one too.
             callBackgroundThread();
         }
@@ -75,15 +75,15 @@ final class SocketConnector implements Connector {
     private void callBackgroundThread() {
         boolean posted = false;
         try {
-            BackgroundThread.instance().execute(() -> {
-                called.set(false);
+            BackgroundIoThread.instance().execute(() -> {
+                backgroundRequested.set(false);
                 runTasks();
             });
             posted = true;
         } finally {
             // Without memory for this, the next caller must be able to try again.
             if (!posted) {
-                called.set(false);
+                backgroundRequested.set(false);
             }
         }
     }
@@ -92,10 +92,10 @@ final class SocketConnector implements Connector {
         if (broken != null && !isOnLoop()) {
             endBroken();
         }
-        Thread me = Thread.currentThread();
+        Thread currentThread = Thread.currentThread();
         int count = 0;
-        // The queue is checked again after each turn, because a task may have arrived after the last poll.
-        while (!tasks.isEmpty() && runner.compareAndSet(null, me)) {
+        // The queue is checked again after each iteration, because a task may have arrived after the last poll.
+        while (!tasks.isEmpty() && runner.compareAndSet(null, currentThread)) {
             try {
                 for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
                     task.run();
@@ -110,7 +110,7 @@ final class SocketConnector implements Connector {
                 runner.set(null);
             }
             if (count >= MAX_TASKS_IN_A_ROW || broken != null) {
-                BackgroundThread.instance().execute(this::runTasks);
+                BackgroundIoThread.instance().execute(this::runTasks);
                 return;
             }
         }
@@ -137,40 +137,40 @@ final class SocketConnector implements Connector {
         if (future.isDone() || isOnLoop()) {
             return;
         }
-        Thread me = Thread.currentThread();
+        Thread currentThread = Thread.currentThread();
         boolean alone = sharing.beginWait();
         try {
             // A virtual thread that blocks on a socket would occupy its carrier thread.
-            if (!alone || isVirtual(me) || !sharing.countWaitAlone()) {
+            if (!alone || isVirtual(currentThread) || !sharing.countWaitAlone()) {
                 readInBackground();
             }
-            if (sharing.isSharedByFew() && !isVirtual(me)) {
+            if (sharing.isSharedByFew() && !isVirtual(currentThread)) {
                 pollThenSleep(future, limitNanos);
             } else {
                 sleep(future, limitNanos);
             }
         } catch (InterruptedException interrupted) {
-            me.interrupt();
+            currentThread.interrupt();
         } finally {
             sharing.endWait();
         }
     }
 
     private void pollThenSleep(CompletableFuture<?> future, long limitNanos) throws InterruptedException {
-        long begun = System.nanoTime();
-        long allowed = Math.min(polling.allowedNanos(), limitNanos);
-        while (!future.isDone() && System.nanoTime() - begun < allowed) {
-            Polling.giveWay();
+        long startNanos = System.nanoTime();
+        long allowed = Math.min(spinWait.allowedNanos(), limitNanos);
+        while (!future.isDone() && System.nanoTime() - startNanos < allowed) {
+            SpinWaitPolicy.yieldCore();
         }
         if (!future.isDone()) {
             sleep(future, limitNanos == Long.MAX_VALUE ? limitNanos : limitNanos - allowed);
         }
-        polling.waited(System.nanoTime() - begun);
+        spinWait.waited(System.nanoTime() - startNanos);
     }
 
     private void sleep(CompletableFuture<?> future, long limitNanos) throws InterruptedException {
-        Thread me = Thread.currentThread();
-        var unused = future.whenComplete((value, failure) -> wake(me));
+        Thread currentThread = Thread.currentThread();
+        var unused = future.whenComplete((value, failure) -> wake(currentThread));
         // Lets a ForkJoinPool start another thread while this one waits. Otherwise waiting threads could block the
         // pool.
         ForkJoinPool.managedBlock(new ForkJoinPool.ManagedBlocker() {
@@ -195,14 +195,14 @@ final class SocketConnector implements Connector {
         SocketStream stream = current;
         if (stream != null) {
             stream.stopReader();
-            BackgroundThread.instance().readAgain(stream);
+            BackgroundIoThread.instance().takeOverReading(stream);
         }
     }
 
     private void waitFor(CompletableFuture<?> future, long limitNanos) {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (!future.isDone() && !Thread.currentThread().isInterrupted()) {
-            long left = limitNanos - (System.nanoTime() - begun);
+            long left = limitNanos - (System.nanoTime() - startNanos);
             if (left <= 0) {
                 return;
             }

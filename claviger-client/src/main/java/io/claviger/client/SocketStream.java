@@ -27,21 +27,21 @@ import org.jspecify.annotations.Nullable;
  * A socket connection to a server. Frames are sent on the client's loop. At any time, at most one thread is the reader. It reads the socket
  * and queues the received frames for the loop.
  */
-final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
+final class SocketStream implements Connector.Stream, BackgroundIoThread.SelectableStream {
     private static final int INITIAL_INPUT_BYTES = 4 * 1024;
 
     /** After this end is closed, the socket is still read for this long, so that frames sent before arrive. */
     private static final long LINGER_NANOS = 2_000_000_000L;
 
-    /** Asks a silent server after 30 s, then every 10 s, and gives up after three questions. */
+    /** Probes a silent server after 30 s, then every 10 s, and gives up after three probes. */
     private static final Map<String, Integer> KEEP_ALIVE =
             Map.of("TCP_KEEPIDLE", 30, "TCP_KEEPINTERVAL", 10, "TCP_KEEPCOUNT", 3);
 
     private final Executor loop;
-    private final SocketSharing sharing;
+    private final SocketSharingPolicy sharing;
     private final ServerAddress server;
     private final Connector.Listener listener;
-    private final AtomicReference<@Nullable Reader> reader = new AtomicReference<>();
+    private final AtomicReference<@Nullable ReadingThread> reader = new AtomicReference<>();
 
     /** Frames that the socket did not accept yet. Used on the loop. */
     private final Queue<ByteBuffer> unsent = new ArrayDeque<>();
@@ -52,10 +52,10 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     private boolean anyFrame;
 
     /** Used by the reader. */
-    private final Polling polling = new Polling(Polling.ALONE_NANOS);
+    private final SpinWaitPolicy spinWait = new SpinWaitPolicy(SpinWaitPolicy.ALONE_NANOS);
 
     private volatile @Nullable SocketChannel channel;
-    private volatile @Nullable Transport transport;
+    private volatile @Nullable SocketTransport transport;
     private volatile @Nullable Selector selector;
     private volatile boolean accepted;
     private volatile boolean ended;
@@ -64,17 +64,17 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     private volatile boolean leftToCallers;
 
     /** The thread that reads, and the time at which it began. */
-    private record Reader(Thread thread, long sinceNanos) {
-        static Reader begin() {
-            return new Reader(Thread.currentThread(), System.nanoTime());
+    private record ReadingThread(Thread thread, long sinceNanos) {
+        static ReadingThread begin() {
+            return new ReadingThread(Thread.currentThread(), System.nanoTime());
         }
 
         boolean readsForLong(long now) {
-            return now - sinceNanos >= BackgroundThread.LOOK_NANOS;
+            return now - sinceNanos >= BackgroundIoThread.CHECK_INTERVAL_NANOS;
         }
     }
 
-    SocketStream(Executor loop, SocketSharing sharing, ServerAddress server, Connector.Listener listener) {
+    SocketStream(Executor loop, SocketSharingPolicy sharing, ServerAddress server, Connector.Listener listener) {
         this.loop = loop;
         this.sharing = sharing;
         this.server = server;
@@ -97,13 +97,13 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
                 opened.setOption(StandardSocketOptions.TCP_NODELAY, true);
                 keepAlive(opened);
             }
-            Transport made = tls == null
-                    ? Transport.plain(opened)
-                    : TlsTransport.handshake(opened, ClientTls.engine(tls, server));
+            SocketTransport created = tls == null
+                    ? SocketTransport.plain(opened)
+                    : TlsTransport.handshake(opened, ClientTlsFactory.engine(tls, server));
             opened.configureBlocking(false);
-            transport = made;
-            // Before anything is sent, so that the reader can watch for room in the socket.
-            BackgroundThread.instance().add(this, opened);
+            transport = created;
+            // Before anything is sent, so that the reader can watch for the socket to become writable.
+            BackgroundIoThread.instance().add(this, opened);
             loop.execute(this::sendFirst);
         } catch (IOException | RuntimeException failed) {
             end(ConnectionErrors.whileConnecting(server, failed));
@@ -124,7 +124,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
         }
     }
 
-    /** Remembers the socket, so that {@link #end()} can close it. Returns whether the connection is still wanted. */
+    /** Remembers the socket, so that {@link #end()} can close it. Returns whether the connection is still needed. */
     private boolean dialing(SocketChannel opened) {
         channel = opened;
         return !ended;
@@ -139,7 +139,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
 
     @Override
     public void send(ByteBuffer frame) {
-        Transport to = transport;
+        SocketTransport to = transport;
         try {
             if (to != null && unsent.isEmpty() && to.write(frame)) {
                 return;
@@ -150,7 +150,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
         }
         unsent.add(ByteBuffer.allocate(frame.remaining()).put(frame).flip());
         if (to != null) {
-            BackgroundThread.instance().awaitRoom(this);
+            BackgroundIoThread.instance().awaitWritable(this);
         }
     }
 
@@ -165,14 +165,14 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     }
 
     private void sendUnsent() {
-        Transport to = transport;
+        SocketTransport to = transport;
         if (to == null) {
             return;
         }
         try {
             while (!unsent.isEmpty()) {
                 if (!to.write(unsent.element())) {
-                    BackgroundThread.instance().awaitRoom(this);
+                    BackgroundIoThread.instance().awaitWritable(this);
                     return;
                 }
                 unsent.remove();
@@ -190,36 +190,36 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
      * @return whether this thread was the reader
      */
     boolean readFor(CompletableFuture<?> future, long limitNanos) {
-        Reader me = Reader.begin();
-        if (transport == null || ended || !reader.compareAndSet(null, me)) {
+        ReadingThread self = ReadingThread.begin();
+        if (transport == null || ended || !reader.compareAndSet(null, self)) {
             return false;
         }
         try {
-            // Before the checks, so that whoever ends this wait from now on can wake this thread.
+            // Before the checks, so that any thread that ends this wait from now on can wake this thread.
             Selector waiting = selector();
             long waitedNanos = 0;
             while (!future.isDone()
                     && !ended
                     && !sharing.isShared()
-                    && !me.thread().isInterrupted()
+                    && !self.thread().isInterrupted()
                     && waitedNanos < limitNanos) {
-                if (waitedNanos >= polling.allowedNanos()) {
+                if (waitedNanos >= spinWait.allowedNanos()) {
                     // 0 would mean no timeout.
                     waiting.select(key -> {}, Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos - waitedNanos)));
                 } else if (waitedNanos > 0) {
-                    Polling.giveWay();
+                    SpinWaitPolicy.yieldCore();
                 }
                 receive();
-                waitedNanos = System.nanoTime() - me.sinceNanos();
+                waitedNanos = System.nanoTime() - self.sinceNanos();
             }
-            polling.waited(waitedNanos);
+            spinWait.waited(waitedNanos);
         } catch (IOException | RuntimeException | Error broken) {
             end(ConnectionErrors.broken(server, broken));
         } finally {
             reader.set(null);
             // The time is read after the end, as isReadForLong() requires.
-            if (sharing.isShared() || me.readsForLong(System.nanoTime())) {
-                BackgroundThread.instance().readAgain(this);
+            if (sharing.isShared() || self.readsForLong(System.nanoTime())) {
+                BackgroundIoThread.instance().takeOverReading(this);
             }
             SocketChannel open = channel;
             if (ended && (open == null || !open.isOpen())) {
@@ -244,7 +244,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
 
     @Override
     public boolean readNow() {
-        if (!reader.compareAndSet(null, Reader.begin())) {
+        if (!reader.compareAndSet(null, ReadingThread.begin())) {
             return false;
         }
         try {
@@ -259,7 +259,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
 
     /** Wakes a thread if it waits in {@link #readFor}. */
     void wakeIfReader(Thread thread) {
-        Reader now = reader.get();
+        ReadingThread now = reader.get();
         if (now != null && now.thread() == thread) {
             stopReader();
         }
@@ -284,7 +284,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     }
 
     @Override
-    public void roomAgain() {
+    public void onWritable() {
         loop.execute(this::sendUnsent);
     }
 
@@ -292,7 +292,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     public boolean isReadForLong() {
         // The time is read first. So the calling thread sees a later time, and comes to the same result.
         long now = System.nanoTime();
-        Reader reads = reader.get();
+        ReadingThread reads = reader.get();
         return reads != null && reads.readsForLong(now);
     }
 
@@ -302,7 +302,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
     }
 
     private void receive() {
-        Transport from = transport;
+        SocketTransport from = transport;
         if (from == null) {
             return;
         }
@@ -333,18 +333,18 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
 
     private void takeFrames() {
         input.flip();
-        int wanted = 0;
-        while (wanted == 0 && input.remaining() >= Protocol.LENGTH_BYTES) {
+        int frameBytes = 0;
+        while (frameBytes == 0 && input.remaining() >= Protocol.LENGTH_BYTES) {
             int length = input.getInt(input.position());
             if (length < 0
                     || length > Protocol.MAX_SERVER_FRAME_BYTES
-                    || (!anyFrame && ConnectionErrors.isForeign(input))) {
-                end(ConnectionErrors.foreign(server, input));
+                    || (!anyFrame && ConnectionErrors.isOtherProtocol(input))) {
+                end(ConnectionErrors.otherProtocol(server, input));
                 input.clear();
                 return;
             }
             if (input.remaining() - Protocol.LENGTH_BYTES < length) {
-                wanted = Protocol.LENGTH_BYTES + length;
+                frameBytes = Protocol.LENGTH_BYTES + length;
                 continue;
             }
             byte[] frame = new byte[length];
@@ -356,13 +356,13 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
                 }
             });
         }
-        keepRest(wanted);
+        keepRest(frameBytes);
     }
 
     /** Keeps the start of the next frame, in a buffer with room for the whole frame. Replaces a buffer that is too large. */
-    private void keepRest(int wanted) {
-        int capacity = Math.max(INITIAL_INPUT_BYTES, wanted);
-        if (capacity == input.capacity() || (wanted == 0 && input.capacity() == INITIAL_INPUT_BYTES)) {
+    private void keepRest(int frameBytes) {
+        int capacity = Math.max(INITIAL_INPUT_BYTES, frameBytes);
+        if (capacity == input.capacity() || (frameBytes == 0 && input.capacity() == INITIAL_INPUT_BYTES)) {
             input.compact();
         } else {
             input = ByteBuffer.allocate(capacity).put(input);
@@ -376,7 +376,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
         end(new Connector.Ending(false, message));
     }
 
-    /** Ends the connection and tells the listener why. */
+    /** Ends the connection and reports the reason to the listener. */
     private void end(Connector.Ending ending) {
         loop.execute(() -> {
             if (!ended) {
@@ -411,7 +411,7 @@ final class SocketStream implements Connector.Stream, BackgroundThread.Watched {
             SocketChannel open = channel;
             if (open != null) {
                 open.close();
-                BackgroundThread.instance().forgetClosed();
+                BackgroundIoThread.instance().deregisterClosed();
             }
             Selector waiting = selector;
             if (waiting != null) {

@@ -39,19 +39,19 @@ public record StateComparison(long index, List<Node> nodes) {
         return isEqual ? Verdict.EQUAL : Verdict.UNKNOWN;
     }
 
-    static StateComparison of(Response.Comparison answer) {
+    static StateComparison of(Response.Comparison response) {
         return new StateComparison(
-                answer.index(),
-                answer.nodes().stream().map(StateComparison::node).toList());
+                response.index(),
+                response.nodes().stream().map(StateComparison::node).toList());
     }
 
-    private static Node node(NodeDigest told) {
-        Verdict verdict = switch (told.result()) {
+    private static Node node(NodeDigest nodeDigest) {
+        Verdict verdict = switch (nodeDigest.result()) {
             case NodeDigest.EQUAL -> Verdict.EQUAL;
             case NodeDigest.DIFFERENT -> Verdict.DIFFERENT;
             default -> Verdict.UNKNOWN;
         };
         return new Node(
-                told.name(), verdict, Optional.of(told.digest()).filter(text -> !text.isEmpty()), told.reason());
+                nodeDigest.name(), verdict, Optional.of(nodeDigest.digest()).filter(text -> !text.isEmpty()), nodeDigest.reason());
     }
 }

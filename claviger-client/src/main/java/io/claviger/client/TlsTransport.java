@@ -11,12 +11,13 @@ import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 
 /**
- * An encrypted connection.
+ * Reads and writes a connection that is encrypted with TLS.
  *
- * <p>The reading thread sometimes has to write, for example when the server asks for new keys. So each encryption and the write that
- * follows it are one step, guarded by this object's monitor. Otherwise TLS records could leave in the wrong order.
+ * <p>The reading thread sometimes has to write, for example when the server requests new keys. So each encryption and
+ * the write that follows it are one step, guarded by this object's monitor. Otherwise TLS records could leave in the
+ * wrong order.
  */
-final class TlsTransport implements Transport {
+final class TlsTransport implements SocketTransport {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final SocketChannel channel;

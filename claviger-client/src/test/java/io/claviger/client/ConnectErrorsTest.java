@@ -209,8 +209,8 @@ class ConnectErrorsTest {
 
     @Test
     void aWebServer() throws IOException {
-        String answer = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
-        try (ServerSocket web = answering(Optional.of(answer))) {
+        String response = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+        try (ServerSocket web = answering(Optional.of(response))) {
             assertThat(trouble(RemoteConfig.builder(), web.getLocalPort()))
                     .isInstanceOf(RejectedException.class)
                     .hasMessageContaining("does not speak Claviger's protocol");

@@ -72,7 +72,7 @@ class DialerE2eTest {
         }
     }
 
-    private SocketChannel dial(Dialer.Lookup lookup) throws IOException {
+    private SocketChannel dial(Dialer.HostResolver lookup) throws IOException {
         return new Dialer(new ServerAddress("lock1", port), lookup, open::add).dial();
     }
 

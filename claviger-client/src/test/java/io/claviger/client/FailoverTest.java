@@ -156,8 +156,8 @@ class FailoverTest {
 
     @ParameterizedTest
     @CsvSource({"1, true", "3, true", "3, false"})
-    void L10_aDelayedPasswordCheckCostsNoLock(int nodes, boolean answersPings) {
-        if (!answersPings) {
+    void L10_aDelayedPasswordCheckCostsNoLock(int nodes, boolean responsesPings) {
+        if (!responsesPings) {
             network.ignorePings();
         }
         VirtualClient client = client(NODES.subList(0, nodes));

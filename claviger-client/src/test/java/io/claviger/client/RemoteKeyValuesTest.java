@@ -193,7 +193,7 @@ class RemoteKeyValuesTest extends VirtualFixture {
         RemoteKeyValues values = (RemoteKeyValues) a.backend.keyValues();
         a.refuse(true);
         a.cut();
-        int most = (int) (RemoteKeyValues.MAX_BYTES_UNDER_WAY / KeyValueStore.MAX_VALUE_BYTES);
+        int most = (int) (RemoteKeyValues.MAX_PENDING_BYTES / KeyValueStore.MAX_VALUE_BYTES);
         List<CompletableFuture<Entry>> puts = new ArrayList<>();
         for (int i = 0; i < most; i++) {
             puts.add(store(a).putAsync("x", LARGEST));
@@ -203,7 +203,7 @@ class RemoteKeyValuesTest extends VirtualFixture {
         a.refuse(false);
         passSeconds(4);
         assertThat(puts).allSatisfy(put -> assertThat(put).isCompleted());
-        assertThat(values.bytesUnderWay()).isZero();
+        assertThat(values.pendingBytes()).isZero();
         assertThat(store(a).put("y", LARGEST).version())
                 .isGreaterThan(puts.get(most - 1).join().version());
     }

@@ -17,17 +17,17 @@ import org.junit.jupiter.api.Test;
 class SendQueueTest {
     @Test
     void S7_aRequestOfARefusedConnectionCountsFromItsNextSending() {
-        SendQueue queue = new SendQueue((frame, time) -> {}, 2, new Gathering(new VirtualTime(), () -> false));
+        SendQueue queue = new SendQueue((frame, time) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
         SendTime first = SendTime.now(SystemTime.INSTANCE);
         queue.opening(new Request.Open("", 1, ""), first);
-        queue.startOver(List.of());
+        queue.prepareResend(List.of());
         PendingRequest renewal = new PendingRequest(
                 new Command.Renew(Origin.NONE, new OwnerKey(1, 2), 5), PendingRequest.IGNORED, first);
         queue.add(renewal);
         queue.next(first);
         queue.connectionRefused();
         assertThat(renewal.sent).isNull();
-        queue.startOver(List.of());
+        queue.prepareResend(List.of());
         SendTime second = SendTime.now(SystemTime.INSTANCE);
         queue.next(second);
         assertThat(renewal.sent).isSameAs(second);
@@ -36,13 +36,13 @@ class SendQueueTest {
     @Test
     void aThirdFrameWaitsForTheAnswerToTheFirst() {
         VirtualTime time = new VirtualTime();
-        SendQueue queue = new SendQueue((frame, sent) -> {}, 2, new Gathering(new VirtualTime(), () -> false));
+        SendQueue queue = new SendQueue((frame, sent) -> {}, 2, new RequestBatchingPolicy(new VirtualTime(), () -> false));
         queue.opening(new Request.Open("", 1, ""), SendTime.now(time));
         PendingRequest first = send(queue, time);
         assertThat(send(queue, time).sent).isNotNull();
         queue.add(renewal(time));
         assertThat(queue.hasNext()).isFalse();
-        queue.answered(new Response.Told(first.sequence, new Event.SessionRenewed(1)));
+        queue.complete(new Response.Told(first.sequence, new Event.SessionRenewed(1)));
         assertThat(queue.hasNext()).isTrue();
     }
 

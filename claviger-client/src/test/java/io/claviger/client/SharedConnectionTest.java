@@ -155,7 +155,7 @@ class SharedConnectionTest {
                     () -> client.keyValues().forEachEntryAsync("mixed", entry -> {}));
             for (Supplier<CompletableFuture<?>> call : calls) {
                 // A real call counts as a wait only if its answer has not arrived yet. These waits always count.
-                for (int i = 0; i <= SocketSharing.WAITS_ALONE; i++) {
+                for (int i = 0; i <= SocketSharingPolicy.WAITS_ALONE; i++) {
                     connector.await(new CompletableFuture<>(), 0);
                 }
                 for (int i = 0; i < 50; i++) {
@@ -171,7 +171,7 @@ class SharedConnectionTest {
     /** An interrupted thread cannot sleep, so it would occupy a core. */
     @Test
     void theBackgroundThreadForgetsAnInterrupt() throws Exception {
-        BackgroundThread background = BackgroundThread.instance();
+        BackgroundIoThread background = BackgroundIoThread.instance();
         CompletableFuture<Thread> thread = new CompletableFuture<>();
         background.execute(() -> thread.complete(Thread.currentThread()));
         thread.get(PATIENCE_SECONDS, TimeUnit.SECONDS).interrupt();

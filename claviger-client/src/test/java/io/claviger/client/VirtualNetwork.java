@@ -74,7 +74,7 @@ final class VirtualNetwork implements ContractBackend {
     final Map<ServerAddress, Connector.Ending> strangers = new ConcurrentHashMap<>();
 
     private volatile Duration passwordDelay = Duration.ZERO;
-    private volatile boolean answersPings = true;
+    private volatile boolean responsesPings = true;
 
     /** Whether new connections lead to a server from before watches, which refuses their requests. */
     volatile boolean lacksWatches;
@@ -104,7 +104,7 @@ final class VirtualNetwork implements ContractBackend {
         return new NativeSessions(
                 new Gate(server, new History()),
                 ids::incrementAndGet,
-                Keys::next,
+                OwnerKeyGenerator::next,
                 this::execute,
                 new ServerStatus("test", "volatile", 0, List.of(), new History(), ClusterControl.NONE));
     }
@@ -203,7 +203,7 @@ final class VirtualNetwork implements ContractBackend {
 
     /** Makes the server ignore pings, as older servers do. */
     void ignorePings() {
-        answersPings = false;
+        responsesPings = false;
     }
 
     /** Breaks all connections. Both sides notice. */
@@ -237,9 +237,9 @@ final class VirtualNetwork implements ContractBackend {
     }
 
     <T> T look(java.util.function.Function<io.claviger.engine.LockMachine, T> question) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        onLoop(() -> answer.complete(question.apply(server.machine())));
-        return answer.join();
+        CompletableFuture<T> response = new CompletableFuture<>();
+        onLoop(() -> response.complete(question.apply(server.machine())));
+        return response.join();
     }
 
     void onLoop(Runnable task) {
@@ -442,8 +442,8 @@ final class VirtualNetwork implements ContractBackend {
             } else if (denying) {
                 execute(() -> link.endClient(new Connector.Ending(true, "wrong password")));
             } else if (crowded) {
-                ByteBuffer answer = StandardCharsets.US_ASCII.encode("err,too many connections\n");
-                execute(() -> link.endClient(ConnectionErrors.foreign(address, answer)));
+                ByteBuffer response = StandardCharsets.US_ASCII.encode("err,too many connections\n");
+                execute(() -> link.endClient(ConnectionErrors.otherProtocol(address, response)));
             } else if (refusing || deadNodes.contains(address)) {
                 execute(() -> link.endClient("refuses connections"));
             } else {
@@ -605,7 +605,7 @@ final class VirtualNetwork implements ContractBackend {
             public void send(ByteBuffer frame) {
                 lostToClient |= owner.toClientLost;
                 if (!lostToClient
-                        && (answersPings
+                        && (responsesPings
                                 || !ServerFrame.read(body(frame), 0).responses().isEmpty())) {
                     ByteReader body = body(old ? withOldLevel(ServerFrame.read(body(frame), 0)) : frame);
                     toClient.add(() -> {

@@ -2,7 +2,7 @@ package io.claviger.postgresql;
 
 import io.claviger.LockClient;
 import io.claviger.ServerAddress;
-import io.claviger.client.ConnectorClients;
+import io.claviger.client.ConnectorClientFactory;
 import io.claviger.client.RemoteAdmin;
 import io.claviger.client.RemoteConfig;
 import io.claviger.internal.RequiredModule;
@@ -129,7 +129,7 @@ public final class PostgresConfig {
      * {@link RemoteAdmin#unlock} needs rights on the tables.
      */
     public RemoteAdmin connectAdmin() {
-        return ConnectorClients.admin(client, PostgresConnector.ofAdmin(settings(false)));
+        return ConnectorClientFactory.admin(client, PostgresConnector.ofAdmin(settings(false)));
     }
 
     /**
@@ -146,7 +146,7 @@ public final class PostgresConfig {
     }
 
     LockBackend connectBackend(TimeSource time, PostgresConnector connector) {
-        return ConnectorClients.backend(client, time, connector);
+        return ConnectorClientFactory.backend(client, time, connector);
     }
 
     PostgresConnector newConnector(boolean lazy) {
