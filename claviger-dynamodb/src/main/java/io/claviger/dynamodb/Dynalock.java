@@ -52,7 +52,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
  * </ul>
  */
 public final class Dynalock implements AutoCloseable {
-    private static final int PAGE = 1_000;
+    private static final int PAGE_SIZE = 1_000;
 
     private final DynamoBackend backend;
     private final RecordTable table;
@@ -96,33 +96,33 @@ public final class Dynalock implements AutoCloseable {
 
     /** An option of a write. */
     public static final class WriteOption {
-        private final Consumer<Writing> effect;
+        private final Consumer<CombinedWriteOptions> effect;
 
-        private WriteOption(Consumer<Writing> effect) {
+        private WriteOption(Consumer<CombinedWriteOptions> effect) {
             this.effect = effect;
         }
     }
 
     /** The combined options of one write. */
-    private static final class Writing {
+    private static final class CombinedWriteOptions {
         private Optional<Object> payload = Optional.empty();
         private Optional<Duration> ttl = Optional.empty();
         private Optional<KVPair> previous = Optional.empty();
 
         /** Whether the record expires when the previous one would have. Then {@code ttl} is ignored. */
-        private boolean inherits;
+        private boolean inheritsExpiry;
 
-        private Optional<Duration> life(long nowMillis) {
-            return inherits ? previous.orElseThrow().left(nowMillis) : ttl;
+        private Optional<Duration> effectiveTtl(long nowMillis) {
+            return inheritsExpiry ? previous.orElseThrow().remainingTtl(nowMillis) : ttl;
         }
     }
 
     /** Makes the record expire after this time; zero or less = never. The last such option counts. */
     public static WriteOption writeWithTTL(Duration ttl) {
-        Optional<Duration> life = Optional.of(ttl).filter(length -> !length.isNegative() && !length.isZero());
-        return new WriteOption(writing -> {
-            writing.ttl = life;
-            writing.inherits = false;
+        Optional<Duration> timeToLive = Optional.of(ttl).filter(length -> !length.isNegative() && !length.isZero());
+        return new WriteOption(combined -> {
+            combined.ttl = timeToLive;
+            combined.inheritsExpiry = false;
         });
     }
 
@@ -134,13 +134,13 @@ public final class Dynalock implements AutoCloseable {
     /** Sets the value to bytes. The table stores them in base64. */
     public static WriteOption writeWithBytes(byte[] value) {
         String payload = Base64.getEncoder().encodeToString(value);
-        return new WriteOption(writing -> writing.payload = Optional.of(payload));
+        return new WriteOption(combined -> combined.payload = Optional.of(payload));
     }
 
     /** Sets the value to an attribute value, unchanged except that a set becomes a list. */
     public static WriteOption writeWithAttributeValue(AttributeValue value) {
         Object payload = Attributes.value(value);
-        return new WriteOption(writing -> writing.payload = Optional.of(payload));
+        return new WriteOption(combined -> combined.payload = Optional.of(payload));
     }
 
     /**
@@ -148,19 +148,19 @@ public final class Dynalock implements AutoCloseable {
      * change this. An atomic write also requires that the record is still the previous one.
      */
     public static WriteOption writeWithPreviousKV(KVPair previous) {
-        return new WriteOption(writing -> {
-            writing.previous = Optional.of(previous);
-            writing.inherits = true;
+        return new WriteOption(combined -> {
+            combined.previous = Optional.of(previous);
+            combined.inheritsExpiry = true;
         });
     }
 
     /** An option of a read. */
     public enum ReadOption {
-        /** Allows a slightly outdated answer: {@link #readConsistentDisable()}. */
+        /** Allows a slightly stale result: {@link #readConsistentDisable()}. */
         CONSISTENT_DISABLE
     }
 
-    /** Allows a slightly outdated answer, which costs half as much. */
+    /** Allows a slightly stale result, which costs half as much. */
     public static ReadOption readConsistentDisable() {
         return ReadOption.CONSISTENT_DISABLE;
     }
@@ -186,7 +186,7 @@ public final class Dynalock implements AutoCloseable {
      *     digits
      */
     public static AttributeValue marshalStruct(Record in) {
-        return GoStructs.marshal(in);
+        return GoStructCodec.marshal(in);
     }
 
     /**
@@ -196,19 +196,20 @@ public final class Dynalock implements AutoCloseable {
      * is a {@code List} or an {@link Optional}.
      *
      * @param item a value of the type M; bytes in it are read as text in base64
-     * @throws IllegalArgumentException if the value does not fit the type; the message says where and why
+     * @throws IllegalArgumentException if the value does not fit the type; the message gives the position and the
+     *     reason
      */
     public static <T extends Record> T unmarshalStruct(AttributeValue item, Class<T> type) {
-        return GoStructs.unmarshal(item, type);
+        return GoStructCodec.unmarshal(item, type);
     }
 
     // ------------------------------------------------------------------------------------------ operations
 
     /** Writes a record, whether or not it exists. */
     public void put(String key, WriteOption... options) {
-        Writing writing = writing(options);
-        Optional<Duration> life = writing.life(backend.time().wallMillis());
-        write(key, OptionalLong.empty(), new RecordChange.Raw(writing.payload, life));
+        CombinedWriteOptions combined = combine(options);
+        Optional<Duration> timeToLive = combined.effectiveTtl(backend.time().wallMillis());
+        write(key, OptionalLong.empty(), new RecordChange.Raw(combined.payload, timeToLive));
     }
 
     /**
@@ -220,16 +221,16 @@ public final class Dynalock implements AutoCloseable {
      * @throws KeyModifiedException if the record was written since, or has expired
      */
     public KVPair atomicPut(String key, WriteOption... options) {
-        Writing writing = writing(options);
-        long expected = writing.previous.map(KVPair::version).orElse(KeyValueStore.ABSENT);
-        Optional<Duration> life = writing.life(backend.time().wallMillis());
-        OptionalLong version = write(key, OptionalLong.of(expected), new RecordChange.Raw(writing.payload, life));
+        CombinedWriteOptions combined = combine(options);
+        long expected = combined.previous.map(KVPair::version).orElse(KeyValueStore.ABSENT);
+        Optional<Duration> timeToLive = combined.effectiveTtl(backend.time().wallMillis());
+        OptionalLong version = write(key, OptionalLong.of(expected), new RecordChange.Raw(combined.payload, timeToLive));
         if (version.isEmpty()) {
-            throw writing.previous.isEmpty() ? new KeyExistsException(key) : new KeyModifiedException(key);
+            throw combined.previous.isEmpty() ? new KeyExistsException(key) : new KeyModifiedException(key);
         }
-        Optional<Object> payload = writing.payload.or(() -> writing.previous.flatMap(previous -> previous.payload));
+        Optional<Object> payload = combined.payload.or(() -> combined.previous.flatMap(previous -> previous.payload));
         long ends =
-                life.map(ttl -> backend.time().wallMillis() + ttl.toMillis()).orElse(Long.MAX_VALUE);
+                timeToLive.map(ttl -> backend.time().wallMillis() + ttl.toMillis()).orElse(Long.MAX_VALUE);
         return new KVPair(partition, key, version.getAsLong(), ends, payload);
     }
 
@@ -257,9 +258,9 @@ public final class Dynalock implements AutoCloseable {
         List<KVPair> found = new ArrayList<>();
         Optional<String> after = Optional.of("");
         while (after.isPresent()) {
-            Outcome answer = UserCallbacks.join(
-                    table.list(prefix, after.get(), PAGE, consistency(options), backend.queryNanos()));
-            Outcome.Listed page = (Outcome.Listed) answered(prefix, answer);
+            Outcome outcome = UserCallbacks.join(
+                    table.list(prefix, after.get(), PAGE_SIZE, consistency(options), backend.queryNanos()));
+            Outcome.Listed page = (Outcome.Listed) requireSuccess(prefix, outcome);
             page.items()
                     .forEach(item ->
                             pair(item.text(DynalockRecord.NAME, ""), item).ifPresent(found::add));
@@ -294,12 +295,12 @@ public final class Dynalock implements AutoCloseable {
         return new DynalockLocker(backend, this, key, options);
     }
 
-    private static Writing writing(WriteOption... options) {
-        Writing writing = new Writing();
+    private static CombinedWriteOptions combine(WriteOption... options) {
+        CombinedWriteOptions combined = new CombinedWriteOptions();
         for (WriteOption option : options) {
-            option.effect.accept(writing);
+            option.effect.accept(combined);
         }
-        return writing;
+        return combined;
     }
 
     private OptionalLong write(String key, OptionalLong expected, RecordChange change) {
@@ -311,8 +312,8 @@ public final class Dynalock implements AutoCloseable {
     private Optional<KVPair> find(String key, ReadOption... options) {
         requireOpen();
         DynamoKeyValues.checkKey(key);
-        Outcome answer = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
-        return ((Outcome.Done) answered(key, answer)).item().flatMap(item -> pair(key, item));
+        Outcome outcome = UserCallbacks.join(table.read(key, consistency(options), backend.queryNanos()));
+        return ((Outcome.Done) requireSuccess(key, outcome)).item().flatMap(item -> pair(key, item));
     }
 
     private Optional<KVPair> pair(String key, Item item) {
@@ -327,11 +328,11 @@ public final class Dynalock implements AutoCloseable {
         return options.length == 0 ? ReadConsistency.CONSISTENT : ReadConsistency.EVENTUAL;
     }
 
-    private static Outcome answered(String key, Outcome answer) {
-        if (answer instanceof Outcome.Failed failed) {
+    private static Outcome requireSuccess(String key, Outcome outcome) {
+        if (outcome instanceof Outcome.Failed failed) {
             throw DynamoKeyValues.readFailure(key, failed);
         }
-        return answer;
+        return outcome;
     }
 
     private void requireOpen() {
@@ -366,7 +367,7 @@ public final class Dynalock implements AutoCloseable {
             this.payload = payload;
         }
 
-        private Optional<Duration> left(long nowMillis) {
+        private Optional<Duration> remainingTtl(long nowMillis) {
             return endsMillis == Long.MAX_VALUE
                     ? Optional.empty()
                     : Optional.of(Duration.ofMillis(Math.max(1, endsMillis - nowMillis)));

@@ -51,20 +51,20 @@ public final class DynalockLocker {
     private final DynamoBackend backend;
     private final Dynalock store;
     private final String key;
-    private final Locking how;
+    private final CombinedLockOptions settings;
 
     /** This object's monitor guards this field and the next one. */
     private Optional<Lease> held = Optional.empty();
 
-    private CompletableFuture<Void> over = new CompletableFuture<>();
+    private CompletableFuture<Void> holdEnded = new CompletableFuture<>();
 
     DynalockLocker(DynamoBackend backend, Dynalock store, String key, LockOption... options) {
         this.backend = backend;
         this.store = store;
         this.key = key;
-        this.how = new Locking();
+        this.settings = new CombinedLockOptions();
         for (LockOption option : options) {
-            option.effect.accept(how);
+            option.effect.accept(settings);
         }
     }
 
@@ -72,15 +72,15 @@ public final class DynalockLocker {
 
     /** An option of a lock. */
     public static final class LockOption {
-        private final Consumer<Locking> effect;
+        private final Consumer<CombinedLockOptions> effect;
 
-        private LockOption(Consumer<Locking> effect) {
+        private LockOption(Consumer<CombinedLockOptions> effect) {
             this.effect = effect;
         }
     }
 
     /** The combined options of a lock. */
-    private static final class Locking {
+    private static final class CombinedLockOptions {
         private Duration ttl = DEFAULT_LOCK_TTL;
         private Optional<String> payload = Optional.empty();
         private Optional<CompletionStage<?>> stopRenewing = Optional.empty();
@@ -91,27 +91,27 @@ public final class DynalockLocker {
     /** Sets the value of the lock's record to bytes while the lock is held. This costs one more write. */
     public static LockOption lockWithBytes(byte[] value) {
         String payload = Base64.getEncoder().encodeToString(value);
-        return new LockOption(locking -> locking.payload = Optional.of(payload));
+        return new LockOption(combined -> combined.payload = Optional.of(payload));
     }
 
     /** Sets the lease: how long the lock is held after its last renewal. Zero = {@link #DEFAULT_LOCK_TTL}. */
     public static LockOption lockWithTTL(Duration ttl) {
-        return new LockOption(locking -> locking.ttl = ttl.isZero() ? DEFAULT_LOCK_TTL : ttl);
+        return new LockOption(combined -> combined.ttl = ttl.isZero() ? DEFAULT_LOCK_TTL : ttl);
     }
 
     /** Stops the renewal when the given stage completes, normally or with a failure. Dynalock's name for this option is misleading. */
     public static LockOption lockWithRenewLock(CompletionStage<?> stop) {
-        return new LockOption(locking -> locking.stopRenewing = Optional.of(stop));
+        return new LockOption(combined -> combined.stopRenewing = Optional.of(stop));
     }
 
     /** Switches the renewal off. The lock expires unless it is unlocked before. */
     public static LockOption lockWithNoRenew() {
-        return new LockOption(locking -> locking.renews = false);
+        return new LockOption(combined -> combined.renews = false);
     }
 
-    /** Makes {@link #lock()} ask only once instead of waiting. */
+    /** Makes {@link #lock()} try only once instead of waiting. */
     public static LockOption lockWithNoTryPolling() {
-        return new LockOption(locking -> locking.polls = false);
+        return new LockOption(combined -> combined.polls = false);
     }
 
     // ------------------------------------------------------------------------------------------ locking
@@ -119,7 +119,7 @@ public final class DynalockLocker {
     /**
      * Acquires the lock.
      *
-     * <p><b>Blocks</b> until the lock is granted. With {@link #lockWithNoTryPolling} it blocks only for one answer.
+     * <p><b>Blocks</b> until the lock is granted. With {@link #lockWithNoTryPolling} it blocks only for one response.
      *
      * @return a future that completes when the lock is lost or unlocked
      * @throws LockAcquireFailedException if another client holds the lock, and this call does not wait
@@ -139,39 +139,39 @@ public final class DynalockLocker {
     public CompletableFuture<Void> lock(CompletionStage<?> stop) throws InterruptedException {
         requireFree();
         DistributedLock lock = store.client().lock(key, options());
-        if (!how.polls) {
-            return hold(now(lock));
+        if (!settings.polls) {
+            return hold(tryOnce(lock));
         }
-        CompletableFuture<Lease> asked = lock.acquireAsync();
-        stop.whenComplete((ended, failure) -> asked.cancel(false));
-        return hold(await(asked).orElseThrow(() -> new LockAcquireCancelledException(key)));
+        CompletableFuture<Lease> request = lock.acquireAsync();
+        stop.whenComplete((ended, failure) -> request.cancel(false));
+        return hold(await(request).orElseThrow(() -> new LockAcquireCancelledException(key)));
     }
 
     /**
      * Acquires the lock as {@link #lock()} does, but waits only for a limited time. In dynalock this is
      * {@code LockWithContext} with a deadline. Here the limit ends only the waiting, not the lock.
      *
-     * @param limit zero asks once
+     * @param limit zero tries once
      * @throws LockAcquireCancelledException if the lock was not granted in time: the lock is not held
      */
     public CompletableFuture<Void> lock(Duration limit) throws InterruptedException {
         requireFree();
         DistributedLock lock = store.client().lock(key, options());
-        Optional<Lease> lease = how.polls ? lock.acquire(limit) : Optional.of(now(lock));
+        Optional<Lease> lease = settings.polls ? lock.acquire(limit) : Optional.of(tryOnce(lock));
         return hold(lease.orElseThrow(() -> new LockAcquireCancelledException(key)));
     }
 
     private LockOptions options() {
-        return how.renews ? LockOptions.lease(how.ttl) : LockOptions.manualLease(how.ttl);
+        return settings.renews ? LockOptions.lease(settings.ttl) : LockOptions.manualLease(settings.ttl);
     }
 
-    private Lease now(DistributedLock lock) {
+    private Lease tryOnce(DistributedLock lock) {
         return lock.tryAcquire().orElseThrow(() -> new LockAcquireFailedException(key));
     }
 
-    private static Optional<Lease> await(CompletableFuture<Lease> asked) throws InterruptedException {
+    private static Optional<Lease> await(CompletableFuture<Lease> request) throws InterruptedException {
         try {
-            return Optional.of(asked.get());
+            return Optional.of(request.get());
         } catch (CancellationException stopped) {
             return Optional.empty();
         } catch (ExecutionException failed) {
@@ -180,9 +180,9 @@ public final class DynalockLocker {
             }
             throw new IllegalStateException(failed);
         } catch (InterruptedException interrupted) {
-            if (!asked.cancel(false)) {
+            if (!request.cancel(false)) {
                 // The lock was granted at the same moment. No caller receives the lease, so it must be released here.
-                asked.thenAccept(Lease::close);
+                request.thenAccept(Lease::close);
             }
             throw interrupted;
         }
@@ -195,20 +195,20 @@ public final class DynalockLocker {
     }
 
     private CompletableFuture<Void> hold(Lease lease) {
-        how.payload.ifPresent(payload -> describe(lease, payload));
+        settings.payload.ifPresent(payload -> writePayload(lease, payload));
         CompletableFuture<Void> ended = new CompletableFuture<>();
         lease.onLost(reason -> ended.complete(null));
-        how.stopRenewing.ifPresent(stop ->
+        settings.stopRenewing.ifPresent(stop ->
                 stop.whenComplete((any, failure) -> ((DynamoGrant) ((BackendLease) lease).grant()).stopRenewing()));
         synchronized (this) {
             held = Optional.of(lease);
-            over = ended;
+            holdEnded = ended;
         }
         return ended.copy();
     }
 
     /** Writes the value of the lock's record. The version stays the same, so no conditional write of another client fails because of it. */
-    private void describe(Lease lease, String payload) {
+    private void writePayload(Lease lease, String payload) {
         Write write = Write.update(
                 key, List.of(Change.set(DynalockRecord.PAYLOAD, payload)), DynalockLayout.isHeld(lease.key()));
         Outcome outcome = DynamoKeyValues.tableOf(backend)
@@ -241,7 +241,7 @@ public final class DynalockLocker {
         CompletableFuture<Void> ended;
         synchronized (this) {
             lease = held.orElseThrow(() -> new Dynalock.KeyNotFoundException(key));
-            ended = over;
+            ended = holdEnded;
             held = Optional.empty();
         }
         try {

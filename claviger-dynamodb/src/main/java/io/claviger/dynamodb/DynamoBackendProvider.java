@@ -11,11 +11,11 @@ public final class DynamoBackendProvider implements LockBackendProvider {
 
     @Override
     public String scheme() {
-        return DynamoUri.SCHEME;
+        return DynamoUriParser.SCHEME;
     }
 
     @Override
     public LockBackend open(String rest) {
-        return DynamoConfig.parse(DynamoUri.SCHEME + ":" + rest).connectBackend();
+        return DynamoConfig.parse(DynamoUriParser.SCHEME + ":" + rest).connectBackend();
     }
 }

@@ -33,7 +33,9 @@ public final class DynamoConfig {
     /** The default lease of a lock: 20 s. It is renewed until the lock is released or the client is closed. */
     public static final Duration DEFAULT_LEASE = Duration.ofSeconds(20);
 
-    /** The shortest lease: 200 ms. A renewal takes one or two requests, and must be answered within a third of the lease. */
+    /**
+     * The shortest lease: 200 ms. A renewal takes one or two requests, and must complete within a third of the lease.
+     */
     public static final Duration MIN_LEASE = Claim.MIN_LEASE;
 
     /** The default limit of requests per second that a client sends for one name while it waits for the lock: 10. */
@@ -45,7 +47,7 @@ public final class DynamoConfig {
      */
     public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(20);
 
-    /** The default pause between two polls of a prefix watch: 500 ms. */
+    /** The default interval between two polls of a prefix watch: 500 ms. */
     public static final Duration DEFAULT_PREFIX_WATCH_INTERVAL = WatchRequest.DEFAULT_POLL_EVERY;
 
     /** The default partition in the layout dynalock. */
@@ -117,7 +119,7 @@ public final class DynamoConfig {
      * @throws IllegalArgumentException if the URI is malformed. The message is one line, and shows the correct form
      */
     public static DynamoConfig parse(String uri) {
-        return DynamoUri.parse(uri);
+        return DynamoUriParser.parse(uri);
     }
 
     /**
@@ -135,8 +137,8 @@ public final class DynamoConfig {
     }
 
     DynamoBackend connectBackend() {
-        DynamoModules.check(client().isEmpty(), layout() != DynamoLayout.NATIVE);
-        return Connection.open(this);
+        DynamoDependencyChecker.check(client().isEmpty(), layout() != DynamoLayout.NATIVE);
+        return DynamoTableConnector.open(this);
     }
 
     /** Returns a builder with all settings of this configuration. */
@@ -199,7 +201,7 @@ public final class DynamoConfig {
         return executor;
     }
 
-    /** Returns the pause between two polls of a prefix watch. */
+    /** Returns the interval between two polls of a prefix watch. */
     public Duration prefixWatchInterval() {
         return prefixWatchInterval;
     }
@@ -224,7 +226,7 @@ public final class DynamoConfig {
     /** Refuses a name that an AWS region cannot have. */
     static String checkRegion(String name) {
         if (!isRegion(name)) {
-            throw new IllegalArgumentException(noRegion(name));
+            throw new IllegalArgumentException(invalidRegionMessage(name));
         }
         return name;
     }
@@ -233,7 +235,7 @@ public final class DynamoConfig {
         return REGION.matcher(name).matches();
     }
 
-    static String noRegion(String name) {
+    static String invalidRegionMessage(String name) {
         return "'" + name + "' is no region of AWS, which is such as eu-west-1";
     }
 
@@ -406,9 +408,9 @@ public final class DynamoConfig {
         }
 
         /**
-         * Sets the pause between two polls of a prefix watch, of locks or of records: 500 ms by default. Each poll pays
-         * for all items that it reads, including those of released locks. In the layouts native and lynk, it reads the
-         * whole table.
+         * Sets the interval between two polls of a prefix watch, of locks or of records: 500 ms by default. Each poll
+         * pays for all items that it reads, including those of released locks. In the layouts native and lynk, it reads
+         * the whole table.
          *
          * @throws IllegalArgumentException if it is shorter than 10 ms or longer than a day
          */

@@ -47,27 +47,27 @@ public final class DynamoTables implements AutoCloseable {
                     + " table instead. To keep the records of the layout dynalock, restore the table and delete the items of its"
                     + " partition PARTITION/claviger-fence before any client uses it";
 
-    /** The responses of a table that is too new, or too busy with another change, for backups. */
-    private static final Set<String> RECOVERY_LATER =
+    /** The error codes of a table that cannot enable backups yet: it is too new, or busy with another change. */
+    private static final Set<String> TRANSIENT_RECOVERY_ERRORS =
             Set.of("ContinuousBackupsUnavailableException", "TableNotFoundException", "ResourceInUseException");
 
-    private static final int ATTEMPTS = 5;
-    private static final Duration CALL = Duration.ofSeconds(15);
-    private static final Duration LOOK_FOR_SETTINGS = Duration.ofSeconds(5);
-    private static final long FIRST_PAUSE_NANOS = 20_000_000;
-    private static final long LONGEST_PAUSE_NANOS = 500_000_000;
+    private static final int MAX_ATTEMPTS = 5;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration SETTINGS_LOOKUP_TIMEOUT = Duration.ofSeconds(5);
+    private static final long INITIAL_BACKOFF_NANOS = 20_000_000;
+    private static final long MAX_BACKOFF_NANOS = 500_000_000;
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9_.-]{3,255}");
 
-    private final TableService service;
-    private final Runnable closing;
-    private final long patienceNanos;
+    private final TableAdminClient admin;
+    private final Runnable onClose;
+    private final long timeoutNanos;
     private final LongConsumer pause;
 
     /** @param pause sleeps for a number of nanoseconds */
-    DynamoTables(DynamoDbAsyncClient client, Runnable closing, Duration patience, LongConsumer pause) {
-        this.service = new TableService(client, CALL);
-        this.closing = closing;
-        this.patienceNanos = patience.toNanos();
+    DynamoTables(DynamoDbAsyncClient client, Runnable onClose, Duration timeout, LongConsumer pause) {
+        this.admin = new TableAdminClient(client, CALL_TIMEOUT);
+        this.onClose = onClose;
+        this.timeoutNanos = timeout.toNanos();
         this.pause = pause;
     }
 
@@ -83,7 +83,7 @@ public final class DynamoTables implements AutoCloseable {
 
     /**
      * Creates a table, unless it exists. An existing table that fits gets the settings that it lacks: the tags of its
-     * layout, its time to live, and the settings that the options ask for.
+     * layout, its time to live, and the settings that the options request.
      *
      * <p><b>Blocks</b> until the table can be used, and listings show its tags.
      *
@@ -98,64 +98,64 @@ public final class DynamoTables implements AutoCloseable {
                     "'" + name + "' is no name of a DynamoDB table: it has 3 to 255 letters, digits, '_', '-' and '.'");
         }
         TableSchema schema = TableSchema.of(options.layout());
-        Optional<TableDescription> before = service.describe(name);
-        if (before.isPresent() || !make(name, schema, options)) {
-            return adapt(name, schema, options);
+        Optional<TableDescription> before = admin.describe(name);
+        if (before.isPresent() || !createIfAbsent(name, schema, options)) {
+            return updateExisting(name, schema, options);
         }
-        TableSettings settings = new TableSettings(service, awaitActive(name));
-        settings.tag(TableTags.Sight.NONE, schema.tags());
-        settings.timeToLive(schema.timeToLive());
+        TableSettingsUpdater settings = new TableSettingsUpdater(admin, awaitActive(name));
+        settings.addTags(TableTagClient.TagReadResult.NONE, schema.tags());
+        settings.enableTimeToLive(schema.timeToLive());
         if (options.pointInTimeRecovery()) {
-            settings.pointInTimeRecovery(askForRecovery(name));
+            settings.recordRecoveryResponse(requestRecovery(name));
         }
         settings.awaitTags(pause);
         return new TableCreation.Created(settings.shortcomings());
     }
 
     /** Creates the table; returns false if another client has created it in the meantime. */
-    private boolean make(String name, TableSchema schema, TableOptions options) {
-        TableService.Answer<CreateTableResponse> answer = service.ask(
+    private boolean createIfAbsent(String name, TableSchema schema, TableOptions options) {
+        TableAdminClient.AdminResponse<CreateTableResponse> response = admin.send(
                 name,
                 client -> client.createTable(request -> {
                     request.tableName(name)
                             .billingMode(BillingMode.PAY_PER_REQUEST)
                             .keySchema(schema.keyElements())
                             .attributeDefinitions(schema.attributes())
-                            .overrideConfiguration(service.limits());
+                            .overrideConfiguration(admin.timeouts());
                     if (options.deletionProtection()) {
                         request.deletionProtectionEnabled(true);
                     }
                 }));
-        if (answer.code().equals("ResourceInUseException")) {
+        if (response.code().equals("ResourceInUseException")) {
             return false;
         }
-        answer.orThrow();
+        response.orThrow();
         return true;
     }
 
-    private TableCreation adapt(String name, TableSchema schema, TableOptions options) {
+    private TableCreation updateExisting(String name, TableSchema schema, TableOptions options) {
         TableDescription table = awaitActive(name);
         String key = TableSchema.key(table);
-        if (!key.equals(schema.keyInWords())) {
+        if (!key.equals(schema.keyText())) {
             return new TableCreation.Unfit("the table '" + name + "' exists with the key " + key + ", but the layout "
-                    + TableSchema.word(options.layout()) + " needs the key " + schema.keyInWords());
+                    + TableSchema.layoutName(options.layout()) + " needs the key " + schema.keyText());
         }
-        TableTags.Sight sight = new TableTags(service).read(name, table.tableArn());
-        Optional<DynamoLayout> tagged = TableSchema.layout(sight.tags());
+        TableTagClient.TagReadResult tagResult = new TableTagClient(admin).read(name, table.tableArn());
+        Optional<DynamoLayout> tagged = TableSchema.layout(tagResult.tags());
         if (tagged.isPresent() && tagged.get() != options.layout()) {
             return new TableCreation.Unfit("the table '" + name + "' exists for the layout "
-                    + TableSchema.word(tagged.get()) + ", as its tags say, but the layout asked for is "
-                    + TableSchema.word(options.layout()) + "; all who use a table must agree on it");
+                    + TableSchema.layoutName(tagged.get()) + ", as its tags say, but the layout asked for is "
+                    + TableSchema.layoutName(options.layout()) + "; all who use a table must agree on it");
         }
-        TableSettings settings = new TableSettings(service, table);
+        TableSettingsUpdater settings = new TableSettingsUpdater(admin, table);
         settings.checkOrigin();
-        settings.tag(sight, schema.tags());
-        settings.timeToLive(schema.timeToLive());
+        settings.addTags(tagResult, schema.tags());
+        settings.enableTimeToLive(schema.timeToLive());
         if (options.pointInTimeRecovery()) {
-            settings.pointInTimeRecovery(askForRecovery(name));
+            settings.recordRecoveryResponse(requestRecovery(name));
         }
         if (options.deletionProtection()) {
-            settings.deletionProtection();
+            settings.enableDeletionProtection();
         }
         settings.awaitTags(pause);
         return new TableCreation.Existed(settings.added(), settings.shortcomings());
@@ -171,44 +171,44 @@ public final class DynamoTables implements AutoCloseable {
      * @throws UnavailableException if the service was not reached: recovery may be on
      */
     public void enablePointInTimeRecovery(String name) {
-        TableDescription table = service.look(name).orThrow();
-        askForRecovery(table.tableName()).orThrow(TableSettings.withoutRecovery(name));
+        TableDescription table = admin.tryDescribe(name).orThrow();
+        requestRecovery(table.tableName()).orThrow(TableSettingsUpdater.recoveryFailurePrefix(name));
     }
 
-    private TableService.Answer<?> askForRecovery(String name) {
-        for (long waited = 0; ; waited += LONGEST_PAUSE_NANOS) {
-            TableService.Answer<?> answer = service.ask(
+    private TableAdminClient.AdminResponse<?> requestRecovery(String name) {
+        for (long waited = 0; ; waited += MAX_BACKOFF_NANOS) {
+            TableAdminClient.AdminResponse<?> response = admin.send(
                     name,
                     client -> client.updateContinuousBackups(request -> request.tableName(name)
                             .pointInTimeRecoverySpecification(recovery -> recovery.pointInTimeRecoveryEnabled(true))
-                            .overrideConfiguration(service.limits())));
-            if (!RECOVERY_LATER.contains(answer.code()) || waited >= patienceNanos) {
-                return answer;
+                            .overrideConfiguration(admin.timeouts())));
+            if (!TRANSIENT_RECOVERY_ERRORS.contains(response.code()) || waited >= timeoutNanos) {
+                return response;
             }
-            pause.accept(LONGEST_PAUSE_NANOS);
+            pause.accept(MAX_BACKOFF_NANOS);
         }
     }
 
     /** Whether there is a table of that name, in any state. */
     public boolean exists(String name) {
-        return service.describe(name).isPresent();
+        return admin.describe(name).isPresent();
     }
 
     /** Finds a table and reads its tags; empty = there is no such table. */
     public Optional<TableEntry> find(String name) {
-        return service.describe(name).map(this::entry);
+        return admin.describe(name).map(this::entry);
     }
 
     private TableEntry entry(TableDescription table) {
-        TableTags.Sight sight = new TableTags(service).read(table.tableName(), table.tableArn());
+        TableTagClient.TagReadResult tagResult = new TableTagClient(admin).read(table.tableName(), table.tableArn());
         return new TableEntry(
                 table.tableName(),
-                TableSchema.layout(sight.tags()),
+                TableSchema.layout(tagResult.tags()),
                 TableSchema.key(table),
                 table.tableStatusAsString(),
                 Boolean.TRUE.equals(table.deletionProtectionEnabled()),
-                TableSchema.LYNK_VALUE.equals(sight.tags().get(TableSchema.LYNK_TAG)),
-                sight.state());
+                TableSchema.LYNK_VALUE.equals(tagResult.tags().get(TableSchema.LYNK_TAG)),
+                tagResult.state());
     }
 
     /**
@@ -222,36 +222,36 @@ public final class DynamoTables implements AutoCloseable {
         Optional<String> after = Optional.empty();
         do {
             Optional<String> last = after;
-            ListTablesResponse page = service.ask(
+            ListTablesResponse page = admin.send(
                             client -> client.listTables(request -> request.exclusiveStartTableName(last.orElse(null))
-                                            .overrideConfiguration(service.limits()))
-                                    .thenApply(said -> said.hasTableNames() ? said : null))
+                                            .overrideConfiguration(admin.timeouts()))
+                                    .thenApply(result -> result.hasTableNames() ? result : null))
                     .orThrow();
-            page.tableNames().forEach(name -> listed(name).ifPresent(each));
+            page.tableNames().forEach(name -> listingEntry(name).ifPresent(each));
             after = Optional.ofNullable(page.lastEvaluatedTableName());
         } while (after.isPresent());
     }
 
     /** Reads one table of a listing. A table without permission to describe it must not end the listing. */
-    private Optional<TableEntry> listed(String name) {
-        TableService.Answer<TableDescription> answer = service.look(name);
-        if (answer.isDenied()) {
+    private Optional<TableEntry> listingEntry(String name) {
+        TableAdminClient.AdminResponse<TableDescription> response = admin.tryDescribe(name);
+        if (response.isDenied()) {
             return Optional.of(TableEntry.hidden(name));
         }
-        return answer.isAbsent() ? Optional.empty() : Optional.of(entry(answer.orThrow()));
+        return response.isAbsent() ? Optional.empty() : Optional.of(entry(response.orThrow()));
     }
 
     /**
      * Deletes a table with all its items. It does not check the content; the caller must do that first.
      *
-     * <p><b>Blocks</b> until the table is gone.
+     * <p><b>Blocks</b> until the table is deleted.
      *
      * @return whether the table existed
      * @throws RejectedException if the service refuses, for example because the table is protected: the table was not
      *     deleted
      */
     public boolean delete(String name) {
-        Optional<TableDescription> table = service.describe(name);
+        Optional<TableDescription> table = admin.describe(name);
         if (table.isEmpty()) {
             return false;
         }
@@ -261,12 +261,12 @@ public final class DynamoTables implements AutoCloseable {
                             + "aws dynamodb update-table --table-name " + name + " --no-deletion-protection-enabled");
         }
         if (table.get().tableStatus() != TableStatus.DELETING) {
-            TableService.Answer<?> answer = service.ask(
+            TableAdminClient.AdminResponse<?> response = admin.send(
                     name,
                     client -> client.deleteTable(
-                            request -> request.tableName(name).overrideConfiguration(service.limits())));
-            if (!answer.isAbsent()) {
-                answer.orThrow();
+                            request -> request.tableName(name).overrideConfiguration(admin.timeouts())));
+            if (!response.isAbsent()) {
+                response.orThrow();
             }
         }
         await(name, Optional::isEmpty, "is still there");
@@ -295,12 +295,12 @@ public final class DynamoTables implements AutoCloseable {
     private Optional<TableDescription> await(
             String name, Predicate<Optional<TableDescription>> reached, String problem) {
         long waited = 0;
-        for (long next = FIRST_PAUSE_NANOS; ; next = Math.min(next + next / 2, LONGEST_PAUSE_NANOS)) {
-            Optional<TableDescription> table = service.describe(name);
+        for (long next = INITIAL_BACKOFF_NANOS; ; next = Math.min(next + next / 2, MAX_BACKOFF_NANOS)) {
+            Optional<TableDescription> table = admin.describe(name);
             if (reached.test(table)) {
                 return table;
             }
-            if (waited >= patienceNanos) {
+            if (waited >= timeoutNanos) {
                 throw new UnavailableException("the table '" + name + "' " + problem + " after "
                         + TimeUnit.NANOSECONDS.toSeconds(waited) + " s; the same again goes on waiting");
             }
@@ -311,7 +311,7 @@ public final class DynamoTables implements AutoCloseable {
 
     @Override
     public void close() {
-        closing.run();
+        onClose.run();
     }
 
     /** Builds a {@link DynamoTables}. Not thread-safe. */
@@ -366,12 +366,12 @@ public final class DynamoTables implements AutoCloseable {
          * @throws RejectedException if the region or the credentials are missing, or if a setting of AWS is refused
          */
         public DynamoTables open() {
-            DynamoModules.check(client.isEmpty(), false);
+            DynamoDependencyChecker.check(client.isEmpty(), false);
             if (client.isPresent()) {
                 return new DynamoTables(client.get(), () -> {}, DEFAULT_PATIENCE, DynamoTables::pause);
             }
             AwsOptions options = new AwsOptions(Optional.empty(), region, endpoint, true, warnings);
-            SdkClients own = SdkClients.open(options, ATTEMPTS, LOOK_FOR_SETTINGS);
+            OwnedSdkClient own = OwnedSdkClient.open(options, MAX_ATTEMPTS, SETTINGS_LOOKUP_TIMEOUT);
             return new DynamoTables(own.client(), own::close, DEFAULT_PATIENCE, DynamoTables::pause);
         }
     }

@@ -113,7 +113,7 @@ public final class Lynk {
          * Takes over a lock that was serialized by this class or by lynk. The lock is refreshed automatically. It has
          * the lease of the session's client, which is {@link #DEFAULT_LEASE} by default.
          *
-         * <p><b>Blocks</b> until the table has answered.
+         * <p><b>Blocks</b> until the table has responded.
          *
          * @throws CannotDeserializeException if the text is not a serialized lock; the message gives the reason
          * @throws LockLostException if another process took the lock over already, or it expired and another client
@@ -138,8 +138,8 @@ public final class Lynk {
                 lease = client.adopt(LynkText.write(handOff.name(), handOff.ticket(), options));
             } catch (IllegalArgumentException malformed) {
                 throw new CannotDeserializeException(String.valueOf(malformed.getMessage()));
-            } catch (RejectedException gone) {
-                throw new LockLostException(String.valueOf(gone.getMessage()));
+            } catch (RejectedException rejected) {
+                throw new LockLostException(String.valueOf(rejected.getMessage()));
             }
             Lock lock = new Lock(client, lease.name(), options.renewal());
             lock.hold(lease, DEFAULT_LEASE);
@@ -187,7 +187,7 @@ public final class Lynk {
         /**
          * Acquires the lock.
          *
-         * <p><b>Blocks</b> until the lock is granted, or until {@code maxWait} has passed. Zero asks once.
+         * <p><b>Blocks</b> until the lock is granted, or until {@code maxWait} has passed. Zero tries once.
          *
          * @throws LockNotGrantedException if the lock was not free in time, or this object holds it already
          * @throws InterruptedException if the thread is interrupted: the lock is not held
@@ -265,12 +265,12 @@ public final class Lynk {
         /** Releases the lock if it is held. It never throws for a lost lock. */
         @Override
         public void close() {
-            Optional<Lease> mine;
+            Optional<Lease> current;
             synchronized (this) {
-                mine = held;
+                current = held;
                 held = Optional.empty();
             }
-            mine.ifPresent(Lease::close);
+            current.ifPresent(Lease::close);
         }
 
         /**

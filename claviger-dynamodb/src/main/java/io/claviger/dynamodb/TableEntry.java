@@ -7,7 +7,7 @@ import java.util.Optional;
  *
  * @param name the name of the table
  * @param layout the layout by the table's tags; empty = the tags name no layout, or could not be read
- * @param key the key in words, such as {@code lockKey (S)} or {@code id (S), name (sort key, S)}; empty = the
+ * @param key the key as text, such as {@code lockKey (S)} or {@code id (S), name (sort key, S)}; empty = the
  *     permission to describe the table is missing
  * @param status DynamoDB's word for the state, such as {@code ACTIVE}; empty = the permission to describe the table is
  *     missing

@@ -27,14 +27,14 @@ record TableSchema(List<String> key, String timeToLive, Map<String, String> tags
     /** The tag of all tables that Claviger creates. Its value is the layout. */
     static final String TAG = "claviger";
 
-    /** The tag that lynk's own tools look for. */
+    /** The tag that lynk's own tools search for. */
     static final String LYNK_TAG = "lynk";
 
     static final String LYNK_VALUE = "lock-table";
 
     static TableSchema of(DynamoLayout layout) {
         Map<String, String> tags = new LinkedHashMap<>();
-        tags.put(TAG, word(layout));
+        tags.put(TAG, layoutName(layout));
         if (layout == DynamoLayout.LYNK) {
             tags.put(LYNK_TAG, LYNK_VALUE);
         }
@@ -45,14 +45,14 @@ record TableSchema(List<String> key, String timeToLive, Map<String, String> tags
     }
 
     /** Returns the layout's name as in commands, addresses and tags. */
-    static String word(DynamoLayout layout) {
+    static String layoutName(DynamoLayout layout) {
         return layout.name().toLowerCase(Locale.ROOT);
     }
 
     /** Returns the layout that the tags of a table name; empty = they name none. */
     static Optional<DynamoLayout> layout(Map<String, String> tags) {
         for (DynamoLayout layout : DynamoLayout.values()) {
-            if (word(layout).equals(tags.get(TAG))) {
+            if (layoutName(layout).equals(tags.get(TAG))) {
                 return Optional.of(layout);
             }
         }
@@ -77,15 +77,15 @@ record TableSchema(List<String> key, String timeToLive, Map<String, String> tags
                 .toList();
     }
 
-    /** Returns the key in the same words as {@link #key(TableDescription)}. */
-    String keyInWords() {
+    /** Returns the key in the same format as {@link #key(TableDescription)}. */
+    String keyText() {
         return key(TableDescription.builder()
                 .keySchema(keyElements())
                 .attributeDefinitions(attributes())
                 .build());
     }
 
-    /** Returns the key of any table in words, such as {@code id (S), name (sort key, S)}. */
+    /** Returns the key of any table as text, such as {@code id (S), name (sort key, S)}. */
     static String key(TableDescription table) {
         return table.keySchema().stream()
                 .map(element -> element.attributeName() + " ("

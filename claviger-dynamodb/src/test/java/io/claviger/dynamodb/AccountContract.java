@@ -42,13 +42,13 @@ final class AccountContract {
 
     private static volatile @Nullable AccountContract running;
 
-    private final SdkClients sdk;
+    private final OwnedSdkClient sdk;
     private final DynamoTables tables;
     private final String prefix = "claviger-contract-" + UUID.randomUUID() + "-";
     private final List<String> created = new ArrayList<>();
     private boolean ending;
 
-    private AccountContract(SdkClients sdk) {
+    private AccountContract(OwnedSdkClient sdk) {
         this.sdk = sdk;
         this.tables = DynamoTables.builder().client(sdk.client()).open();
     }
@@ -61,7 +61,7 @@ final class AccountContract {
             AwsOptions options =
                     new AwsOptions(Optional.empty(), Optional.empty(), endpoint, false, System.err::println);
             status = new AccountContract(
-                            SdkClients.open(options, Connection.ATTEMPTS, DynamoConfig.DEFAULT_CONNECT_TIMEOUT))
+                            OwnedSdkClient.open(options, DynamoTableConnector.MAX_ATTEMPTS, DynamoConfig.DEFAULT_CONNECT_TIMEOUT))
                     .run();
         } catch (ClavigerException | IllegalArgumentException failed) {
             System.err.println("lab/aws-contract: " + failed.getMessage());
@@ -96,12 +96,12 @@ final class AccountContract {
                 + settings.endpointOverride().map(URI::toString).orElse("AWS, which bills the requests"));
         System.out.print("Continue? [y/N] ");
         System.out.flush();
-        String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
-        return answer != null && answer.strip().matches("(?i)y|yes");
+        String response = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+        return response != null && response.strip().matches("(?i)y|yes");
     }
 
     private String table(DynamoLayout layout) {
-        return prefix + TableSchema.word(layout);
+        return prefix + TableSchema.layoutName(layout);
     }
 
     /** Synchronized with {@link #deleteTables}, because DynamoDB refuses to delete a table that it is still creating. */

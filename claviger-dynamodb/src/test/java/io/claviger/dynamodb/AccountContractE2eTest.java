@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** The program of {@code lab/aws-contract} leaves no table behind. It gets only the emulator, and no settings of this machine. */
 @Tag("full")
 class AccountContractE2eTest {
-    private static Process start(String answer) throws IOException {
+    private static Process start(String response) throws IOException {
         ProcessBuilder program = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-cp",
@@ -30,7 +30,7 @@ class AccountContractE2eTest {
                         "AWS_SECRET_ACCESS_KEY", "test",
                         "AWS_EC2_METADATA_DISABLED", "true"));
         Process process = program.redirectErrorStream(true).start();
-        process.getOutputStream().write(answer.getBytes(UTF_8));
+        process.getOutputStream().write(response.getBytes(UTF_8));
         process.getOutputStream().close();
         return process;
     }

@@ -36,7 +36,7 @@ class AwsTemplatesTest {
 
     /** The classes that manage tables. All others only use a table for locks. */
     private static final Set<Class<?>> MANAGING =
-            Set.of(DynamoTables.class, TableService.class, TableSettings.class, TableTags.class);
+            Set.of(DynamoTables.class, TableAdminClient.class, TableSettingsUpdater.class, TableTagClient.class);
 
     @ParameterizedTest
     @EnumSource

@@ -201,9 +201,9 @@ class ConnectE2eTest {
 
     @Test
     void whatAnswersButIsNoDynamoDb_isNamed() throws Exception {
-        byte[] answer = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}".getBytes(UTF_8);
+        byte[] response = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}".getBytes(UTF_8);
         try (ServerSocket other = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-            Thread answering = new Thread(() -> answerAll(other, answer));
+            Thread answering = new Thread(() -> answerAll(other, response));
             answering.start();
             assertThatThrownBy(() -> LockClient.connect(
                             "dynamodb:locks?region=eu-west-1&endpoint=http://127.0.0.1:" + other.getLocalPort()))
@@ -214,12 +214,12 @@ class ConnectE2eTest {
         }
     }
 
-    private static void answerAll(ServerSocket server, byte[] answer) {
+    private static void answerAll(ServerSocket server, byte[] response) {
         try {
             while (true) {
                 try (Socket client = server.accept()) {
                     client.getInputStream().read(new byte[65_536]);
-                    client.getOutputStream().write(answer);
+                    client.getOutputStream().write(response);
                 }
             }
         } catch (IOException over) {
@@ -264,7 +264,7 @@ class ConnectE2eTest {
 
     @Test
     void closingDoesNotWaitForTheNetworkThreads() {
-        SdkClients clients = SdkClients.open(
+        OwnedSdkClient clients = OwnedSdkClient.open(
                 new AwsOptions(
                         Optional.empty(),
                         Optional.of("eu-west-1"),

@@ -92,8 +92,8 @@ public record DynamoFault(String name, Function<Incident, CompletableFuture<Answ
         return Answer.of(status, "{\"__type\":\"" + type + "\",\"message\":\"simulated\"" + details + "}");
     }
 
-    private static DynamoFault refusal(String name, Answer answer) {
-        return new DynamoFault(name, request -> CompletableFuture.completedFuture(answer));
+    private static DynamoFault refusal(String name, Answer response) {
+        return new DynamoFault(name, request -> CompletableFuture.completedFuture(response));
     }
 
     private static CompletableFuture<Answer> cut() {
@@ -165,7 +165,7 @@ public record DynamoFault(String name, Function<Incident, CompletableFuture<Answ
                 }
                 busy.addAll(keys);
             }
-            return request.send(length).whenComplete((answer, failure) -> {
+            return request.send(length).whenComplete((response, failure) -> {
                 synchronized (busy) {
                     keys.forEach(busy::remove);
                 }

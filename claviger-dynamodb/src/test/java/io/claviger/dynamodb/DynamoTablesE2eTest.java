@@ -53,7 +53,7 @@ class DynamoTablesE2eTest {
     @ParameterizedTest
     @EnumSource
     void create_makesATableThatClientsOfTheLayoutCanUse(DynamoLayout layout) {
-        String name = "create-" + TableSchema.word(layout);
+        String name = "create-" + TableSchema.layoutName(layout);
         assertThat(tables.create(name, TableOptions.of(layout))).isEqualTo(new TableCreation.Created(List.of()));
         TableSchema schema = TableSchema.of(layout);
         TableDescription made = describe(name);
@@ -70,7 +70,7 @@ class DynamoTablesE2eTest {
                 .contains(new TableEntry(
                         name,
                         java.util.Optional.of(layout),
-                        schema.keyInWords(),
+                        schema.keyText(),
                         "ACTIVE",
                         false,
                         layout == DynamoLayout.LYNK,

@@ -82,13 +82,13 @@ public final class FaultyHttpClient implements SdkAsyncHttpClient {
         Incident incident = new Incident(operation, fault, request);
         incidents.add(incident);
         CompletableFuture<Void> done = new CompletableFuture<>();
-        fault.effect().apply(incident).whenComplete((answer, failure) -> {
+        fault.effect().apply(incident).whenComplete((response, failure) -> {
             if (done.isDone()) {
                 return; // The SDK has given up. Its handler may already serve the next attempt.
             }
             if (failure == null) {
-                request.responseHandler().onHeaders(answer.head());
-                request.responseHandler().onStream(answer.body());
+                request.responseHandler().onHeaders(response.head());
+                request.responseHandler().onStream(response.body());
                 done.complete(null);
             } else {
                 request.responseHandler().onError(UserCallbacks.cause(failure));
@@ -141,10 +141,10 @@ public final class FaultyHttpClient implements SdkAsyncHttpClient {
                     .requestContentPublisher(request.requestContentPublisher())
                     .responseHandler(receiver)
                     .build();
-            sent.add(receiver.answer.handle(
-                    (answer, failure) -> failure == null && answer.head().isSuccessful()));
+            sent.add(receiver.response.handle(
+                    (response, failure) -> failure == null && response.head().isSuccessful()));
             CompletableFuture.delayedExecutor(delay.toNanos(), NANOSECONDS).execute(() -> network.execute(copy));
-            return receiver.answer;
+            return receiver.response;
         }
 
         CompletableFuture<Answer> send() {
@@ -160,7 +160,7 @@ public final class FaultyHttpClient implements SdkAsyncHttpClient {
     }
 
     private static final class Receiver implements SdkAsyncHttpResponseHandler {
-        final CompletableFuture<Answer> answer = new CompletableFuture<>();
+        final CompletableFuture<Answer> response = new CompletableFuture<>();
         private final CompletableFuture<SdkHttpResponse> head = new CompletableFuture<>();
 
         @Override
@@ -170,12 +170,12 @@ public final class FaultyHttpClient implements SdkAsyncHttpClient {
 
         @Override
         public void onStream(Publisher<ByteBuffer> stream) {
-            read(stream).thenAccept(body -> answer.complete(new Answer(head.join(), AsyncRequestBody.fromBytes(body))));
+            read(stream).thenAccept(body -> response.complete(new Answer(head.join(), AsyncRequestBody.fromBytes(body))));
         }
 
         @Override
         public void onError(Throwable failure) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
         }
     }
 }

@@ -24,7 +24,7 @@ public final class RoughWire implements AutoCloseable {
     }
 
     /** Shared by all tests. */
-    private static final EventLoopGroup THREADS = NetworkThreads.create();
+    private static final EventLoopGroup THREADS = SdkEventLoopFactory.create();
 
     final DynamoLayout layout;
     final FaultyHttpClient faults;
@@ -47,9 +47,9 @@ public final class RoughWire implements AutoCloseable {
         this.table = layout == DynamoLayout.DYNALOCK
                 ? emulator.newTable(DynalockRecord.ID, DynalockRecord.NAME)
                 : emulator.newTable();
-        this.faults = new FaultyHttpClient(SdkClients.connections(THREADS).build());
+        this.faults = new FaultyHttpClient(OwnedSdkClient.connections(THREADS).build());
         this.faulty =
-                emulator.client(SdkClients.builder(Connection.ATTEMPTS, THREADS).httpClientBuilder(defaults -> faults));
+                emulator.client(OwnedSdkClient.builder(DynamoTableConnector.MAX_ATTEMPTS, THREADS).httpClientBuilder(defaults -> faults));
     }
 
     /** Opens a client whose requests get the faults. Its SDK client has the settings that Claviger uses by default. */

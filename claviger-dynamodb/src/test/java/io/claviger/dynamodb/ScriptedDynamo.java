@@ -17,12 +17,12 @@ import software.amazon.awssdk.services.dynamodb.model.ResourceNotFoundException;
 
 /** An SDK client with prepared answers, for cases that the emulator does not have. The last answer to an operation is repeated. */
 final class ScriptedDynamo {
-    private final Map<String, Deque<Object>> answers = new HashMap<>();
+    private final Map<String, Deque<Object>> responses = new HashMap<>();
     private final List<String> asked = new ArrayList<>();
 
-    /** @param answer a response, or the exception of a failed request */
-    ScriptedDynamo answer(String operation, Object answer) {
-        answers.computeIfAbsent(operation, none -> new ArrayDeque<>()).add(answer);
+    /** @param response a response, or the exception of a failed request */
+    ScriptedDynamo answer(String operation, Object response) {
+        responses.computeIfAbsent(operation, none -> new ArrayDeque<>()).add(response);
         return this;
     }
 
@@ -61,7 +61,7 @@ final class ScriptedDynamo {
                 (proxy, method, arguments) -> {
                     checkRequest(method.getName(), arguments[0]);
                     asked.add(method.getName());
-                    Deque<Object> left = answers.getOrDefault(method.getName(), new ArrayDeque<>());
+                    Deque<Object> left = responses.getOrDefault(method.getName(), new ArrayDeque<>());
                     Object next = left.size() > 1 ? left.poll() : left.peek();
                     if (next == null) {
                         throw new AssertionError("no answer to " + method.getName());

@@ -49,16 +49,16 @@ class WireFaultsE2eTest {
     private static final Duration OVERTAKEN = Duration.ofMillis(1_300);
 
     /** Longer than the timeout of a call. */
-    private static final DynamoFault SLOW_ANSWER = DynamoFault.slowAnswer(Duration.ofSeconds(10));
+    private static final DynamoFault SLOW_RESPONSE = DynamoFault.slowAnswer(Duration.ofSeconds(10));
 
     private static final DynamoFault SLOW_REQUEST = DynamoFault.slowRequest(OVERTAKEN);
 
     /** These faults need the real time limits of requests, which a busy machine may exceed without a fault. */
-    static final Set<DynamoFault> SLOW = Set.of(SLOW_REQUEST, SLOW_ANSWER);
+    static final Set<DynamoFault> SLOW = Set.of(SLOW_REQUEST, SLOW_RESPONSE);
 
     /** With these faults, the table has applied the request before its client notices anything. */
     private static final Set<DynamoFault> APPLIED_FIRST =
-            Set.of(DynamoFault.APPLIED_BUT_ERROR, DynamoFault.APPLIED_BUT_CUT, SLOW_ANSWER);
+            Set.of(DynamoFault.APPLIED_BUT_ERROR, DynamoFault.APPLIED_BUT_CUT, SLOW_RESPONSE);
 
     static final List<DynamoFault> FAULTS = List.of(
             DynamoFault.APPLIED_BUT_ERROR,
@@ -68,7 +68,7 @@ class WireFaultsE2eTest {
             DynamoFault.SERVER_ERROR,
             DynamoFault.UNAVAILABLE,
             SLOW_REQUEST,
-            SLOW_ANSWER,
+            SLOW_RESPONSE,
             DynamoFault.CUT,
             DynamoFault.late(SOON),
             DynamoFault.duplicated(SOON),

@@ -12,18 +12,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Creates the network threads of an SDK client. It uses only the parts of Netty that version 4.1 has too. */
-final class NetworkThreads {
+final class SdkEventLoopFactory {
     /** How long open connections may take to close. */
-    private static final long CLOSE_MILLIS = 2_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 2_000;
 
-    private NetworkThreads() {}
+    private SdkEventLoopFactory() {}
 
     @SuppressWarnings("deprecation") // The SDK finds no channel type for other event loops.
     static EventLoopGroup create() {
         return new io.netty.channel.nio.NioEventLoopGroup(
                 0,
                 new ThreadPerTaskExecutor(new DefaultThreadFactory("claviger-aws", true)),
-                NetworkThreads::anotherThanTheCaller,
+                SdkEventLoopFactory::roundRobinSkippingCaller,
                 SelectorProvider.provider(),
                 DefaultSelectStrategyFactory.INSTANCE);
     }
@@ -33,23 +33,24 @@ final class NetworkThreads {
      * period counts from the last task of each thread. So an idle thread would end at once, and Netty would log an error
      * for each request that still needs it.
      */
-    static void end(EventLoopGroup threads, Duration quiet) {
+    static void shutDown(EventLoopGroup threads, Duration quietPeriod) {
         if (!threads.isShuttingDown()) {
             // The empty task restarts the quiet period.
             threads.forEach(thread -> thread.execute(() -> {}));
-            threads.shutdownGracefully(quiet.toMillis(), CLOSE_MILLIS, TimeUnit.MILLISECONDS);
+            threads.shutdownGracefully(quietPeriod.toMillis(), CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     /**
-     * Chooses the threads in turns, but skips the calling one. The SDK's {@code HttpOrHttp2ChannelPool} starts its first
-     * connection before it listens for the result. If the connection failed at once on the same thread, for example
-     * because the host is unknown, the pool would miss the failure. The request would then wait until its timeout.
+     * Chooses the threads round-robin, but skips the calling one. The SDK's {@code HttpOrHttp2ChannelPool} starts its
+     * first connection before it listens for the result. If the connection failed at once on the same thread, for
+     * example because the host is unknown, the pool would miss the failure. The request would then wait until its
+     * timeout.
      */
-    private static EventExecutorChooser anotherThanTheCaller(EventExecutor[] threads) {
-        AtomicInteger turns = new AtomicInteger();
+    private static EventExecutorChooser roundRobinSkippingCaller(EventExecutor[] threads) {
+        AtomicInteger counter = new AtomicInteger();
         return () -> {
-            int next = Math.floorMod(turns.getAndIncrement(), threads.length);
+            int next = Math.floorMod(counter.getAndIncrement(), threads.length);
             return threads[next].inEventLoop() ? threads[(next + 1) % threads.length] : threads[next];
         };
     }

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Checks that the application has the modules that a client needs, before a class of one is loaded. */
-final class DynamoModules {
-    private DynamoModules() {}
+final class DynamoDependencyChecker {
+    private DynamoDependencyChecker() {}
 
     /**
      * Throws an {@code IllegalStateException} that names all missing modules.
@@ -15,13 +15,13 @@ final class DynamoModules {
      * @param readsJson whether items may hold values in JSON
      */
     static void check(boolean opensSdkClient, boolean readsJson) {
-        List<RequiredModule> needed = new ArrayList<>(List.of(RequiredModule.AWS_SDK, RequiredModule.SLF4J));
+        List<RequiredModule> required = new ArrayList<>(List.of(RequiredModule.AWS_SDK, RequiredModule.SLF4J));
         if (opensSdkClient) {
-            needed.addAll(List.of(RequiredModule.LOGGING, RequiredModule.AWS_NETTY, RequiredModule.NETTY_HTTP2));
+            required.addAll(List.of(RequiredModule.LOGGING, RequiredModule.AWS_NETTY, RequiredModule.NETTY_HTTP2));
         }
         if (readsJson) {
-            needed.add(RequiredModule.GSON);
+            required.add(RequiredModule.GSON);
         }
-        RequiredModule.check("claviger-dynamodb", DynamoModules.class, needed.toArray(new RequiredModule[0]));
+        RequiredModule.check("claviger-dynamodb", DynamoDependencyChecker.class, required.toArray(new RequiredModule[0]));
     }
 }

@@ -16,27 +16,27 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 
-/** Sends requests about tables to the service, and waits for each response. */
-final class TableService {
+/** Sends requests that manage tables to DynamoDB, and waits for each response. */
+final class TableAdminClient {
     /** The failure for a response without the requested part. The SDK returns null in that case. */
-    private static final Outcome.Failed NO_DYNAMO =
+    private static final Outcome.Failed NOT_DYNAMODB =
             new Outcome.Failed(Outcome.Kind.HOPELESS, SdkFailures.noDynamo("its response lacks the requested data"));
 
     private final DynamoDbAsyncClient client;
-    private final AwsRequestOverrideConfiguration limits;
+    private final AwsRequestOverrideConfiguration timeouts;
 
-    /** @param limit the timeout of a request, including its retries */
-    TableService(DynamoDbAsyncClient client, Duration limit) {
+    /** @param timeout the timeout of a request, including its retries */
+    TableAdminClient(DynamoDbAsyncClient client, Duration timeout) {
         this.client = client;
-        this.limits = AwsRequestOverrideConfiguration.builder()
-                .apiCallTimeout(limit)
-                .apiCallAttemptTimeout(limit.dividedBy(2))
+        this.timeouts = AwsRequestOverrideConfiguration.builder()
+                .apiCallTimeout(timeout)
+                .apiCallAttemptTimeout(timeout.dividedBy(2))
                 .build();
     }
 
     /** Returns the timeouts that every request must have. */
-    AwsRequestOverrideConfiguration limits() {
-        return limits;
+    AwsRequestOverrideConfiguration timeouts() {
+        return timeouts;
     }
 
     /**
@@ -46,7 +46,7 @@ final class TableService {
      * @param code the service's error code, such as {@code ResourceInUseException}; may be empty
      * @param failure the failure, with a message for users
      */
-    record Answer<T>(Optional<T> value, String code, Outcome.Failed failure) {
+    record AdminResponse<T>(Optional<T> value, String code, Outcome.Failed failure) {
         private static final Set<String> DENIALS =
                 Set.of("AccessDeniedException", "AccessDenied", "UnauthorizedOperation");
         private static final Outcome.Failed NONE = new Outcome.Failed(Outcome.Kind.NOT_DONE, "");
@@ -79,31 +79,31 @@ final class TableService {
         }
     }
 
-    /** Sends a request about a table. <b>Blocks</b> until it is answered or the timeout is reached. */
-    <T> Answer<T> ask(String table, Function<DynamoDbAsyncClient, CompletableFuture<T>> question) {
-        return ask(question, failed -> SdkFailures.failed(failed, table));
+    /** Sends a request about a table. <b>Blocks</b> until the response arrives or the timeout is reached. */
+    <T> AdminResponse<T> send(String table, Function<DynamoDbAsyncClient, CompletableFuture<T>> call) {
+        return send(call, failed -> SdkFailures.failed(failed, table));
     }
 
-    /** Sends a request that concerns no single table. <b>Blocks</b> like {@link #ask(String, Function)}. */
-    <T> Answer<T> ask(Function<DynamoDbAsyncClient, CompletableFuture<T>> question) {
-        return ask(question, failed -> SdkFailures.failedAt(failed, "DynamoDB"));
+    /** Sends a request that concerns no single table. <b>Blocks</b> like {@link #send(String, Function)}. */
+    <T> AdminResponse<T> send(Function<DynamoDbAsyncClient, CompletableFuture<T>> call) {
+        return send(call, failed -> SdkFailures.failedAt(failed, "DynamoDB"));
     }
 
-    private <T> Answer<T> ask(
-            Function<DynamoDbAsyncClient, CompletableFuture<T>> question, Function<Throwable, Outcome.Failed> inWords) {
+    private <T> AdminResponse<T> send(
+            Function<DynamoDbAsyncClient, CompletableFuture<T>> call, Function<Throwable, Outcome.Failed> classifier) {
         try {
-            T value = question.apply(client).join();
+            T value = call.apply(client).join();
             return value == null
-                    ? new Answer<>(Optional.empty(), "", NO_DYNAMO)
-                    : new Answer<>(Optional.of(value), "", Answer.NONE);
+                    ? new AdminResponse<>(Optional.empty(), "", NOT_DYNAMODB)
+                    : new AdminResponse<>(Optional.of(value), "", AdminResponse.NONE);
         } catch (CompletionException failed) {
-            return new Answer<>(Optional.empty(), code(UserCallbacks.cause(failed)), inWords.apply(failed));
+            return new AdminResponse<>(Optional.empty(), code(UserCallbacks.cause(failed)), classifier.apply(failed));
         }
     }
 
     private static String code(Throwable failure) {
-        if (failure instanceof AwsServiceException said && said.awsErrorDetails() != null) {
-            String code = said.awsErrorDetails().errorCode();
+        if (failure instanceof AwsServiceException response && response.awsErrorDetails() != null) {
+            String code = response.awsErrorDetails().errorCode();
             return code == null ? "" : code;
         }
         return "";
@@ -111,16 +111,16 @@ final class TableService {
 
     /** Describes a table; empty = there is no such table. */
     Optional<TableDescription> describe(String table) {
-        Answer<TableDescription> answer = look(table);
-        return answer.isAbsent() ? Optional.empty() : Optional.of(answer.orThrow());
+        AdminResponse<TableDescription> response = tryDescribe(table);
+        return response.isAbsent() ? Optional.empty() : Optional.of(response.orThrow());
     }
 
     /** Describes a table as {@link #describe} does, but returns a failure as a response. */
-    Answer<TableDescription> look(String table) {
-        return ask(
+    AdminResponse<TableDescription> tryDescribe(String table) {
+        return send(
                 table,
-                service -> service.describeTable(
-                                request -> request.tableName(table).overrideConfiguration(limits))
-                        .thenApply(said -> said.table()));
+                sdk -> sdk.describeTable(
+                                request -> request.tableName(table).overrideConfiguration(timeouts))
+                        .thenApply(response -> response.table()));
     }
 }

@@ -16,17 +16,17 @@ import software.amazon.awssdk.services.dynamodb.model.Tag;
  * <p>Tags identify lock tables, because any table can have a key named {@code lockKey}. They are read table by table:
  * the tagging service that lynk uses needs another permission, and its results are delayed.
  */
-final class TableTags {
-    private final TableService service;
+final class TableTagClient {
+    private final TableAdminClient admin;
 
-    TableTags(TableService service) {
-        this.service = service;
+    TableTagClient(TableAdminClient admin) {
+        this.admin = admin;
     }
 
     /** The tags of a table, as far as they could be read. */
-    record Sight(Map<String, String> tags, TableEntry.Tags state) {
+    record TagReadResult(Map<String, String> tags, TableEntry.Tags state) {
         /** For a table that was created just now. */
-        static final Sight NONE = new Sight(Map.of(), TableEntry.Tags.READ);
+        static final TagReadResult NONE = new TagReadResult(Map.of(), TableEntry.Tags.READ);
     }
 
     /**
@@ -34,27 +34,27 @@ final class TableTags {
      *
      * @throws io.claviger.UnavailableException if there was no usable response
      */
-    Sight read(String table, String arn) {
+    TagReadResult read(String table, String arn) {
         Map<String, String> tags = new HashMap<>();
         Optional<String> from = Optional.empty();
         do {
             Optional<String> token = from;
-            TableService.Answer<ListTagsOfResourceResponse> answer = service.ask(
+            TableAdminClient.AdminResponse<ListTagsOfResourceResponse> response = admin.send(
                     table,
                     client -> client.listTagsOfResource(request -> request.resourceArn(arn)
                             .nextToken(token.orElse(null))
-                            .overrideConfiguration(service.limits())));
-            if (answer.isAbsent()) {
-                // The service for tags learns of a new table late.
-                return Sight.NONE;
+                            .overrideConfiguration(admin.timeouts())));
+            if (response.isAbsent()) {
+                // The service for tags sees a new table only after a delay.
+                return TagReadResult.NONE;
             }
-            if (answer.value().isEmpty() && answer.failure().kind() == Outcome.Kind.HOPELESS) {
-                return new Sight(Map.of(), answer.isDenied() ? TableEntry.Tags.DENIED : TableEntry.Tags.UNSUPPORTED);
+            if (response.value().isEmpty() && response.failure().kind() == Outcome.Kind.HOPELESS) {
+                return new TagReadResult(Map.of(), response.isDenied() ? TableEntry.Tags.DENIED : TableEntry.Tags.UNSUPPORTED);
             }
-            answer.orThrow().tags().forEach(tag -> tags.put(tag.key(), tag.value()));
-            from = Optional.ofNullable(answer.orThrow().nextToken()).filter(next -> !next.isEmpty());
+            response.orThrow().tags().forEach(tag -> tags.put(tag.key(), tag.value()));
+            from = Optional.ofNullable(response.orThrow().nextToken()).filter(next -> !next.isEmpty());
         } while (from.isPresent());
-        return new Sight(tags, TableEntry.Tags.READ);
+        return new TagReadResult(tags, TableEntry.Tags.READ);
     }
 
     /** Adds tags to a table. Returns the reason if this failed; empty = the tags were written. */
@@ -63,17 +63,17 @@ final class TableTags {
                 .map(tag ->
                         Tag.builder().key(tag.getKey()).value(tag.getValue()).build())
                 .toList();
-        TableService.Answer<?> answer = service.ask(
+        TableAdminClient.AdminResponse<?> response = admin.send(
                 table,
                 client -> client.tagResource(
-                        request -> request.resourceArn(arn).tags(list).overrideConfiguration(service.limits())));
-        return answer.value().isPresent()
+                        request -> request.resourceArn(arn).tags(list).overrideConfiguration(admin.timeouts())));
+        return response.value().isPresent()
                 ? Optional.empty()
-                : Optional.of("the tag " + inWords(tags) + " could not be set on '" + table
-                        + "', so listings do not show it: " + answer.failure().message());
+                : Optional.of("the tag " + format(tags) + " could not be set on '" + table
+                        + "', so listings do not show it: " + response.failure().message());
     }
 
-    static String inWords(Map<String, String> tags) {
+    static String format(Map<String, String> tags) {
         return tags.entrySet().stream()
                 .map(tag -> tag.getKey() + "=" + tag.getValue())
                 .sorted()

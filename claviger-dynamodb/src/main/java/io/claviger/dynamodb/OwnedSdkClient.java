@@ -33,99 +33,102 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClientBuilder;
 
 /**
- * An SDK client that Claviger opens itself, with the region and the credentials from the places where the tools of AWS
- * look for them.
+ * An SDK client that Claviger opens itself, with the region and the credentials from the same sources as the tools of
+ * AWS.
  *
  * @param client the SDK client, which {@link #close} closes
  * @param credentials the source of the credentials
  * @param threads the network threads of the client. If the SDK created them, closing the client would wait two seconds
  *     for their end
  */
-record SdkClients(DynamoDbAsyncClient client, Credentials credentials, EventLoopGroup threads)
+record OwnedSdkClient(DynamoDbAsyncClient client, Credentials credentials, EventLoopGroup threads)
         implements AutoCloseable {
-    /** The limit for a TCP connection. It need not be short: an unanswered request is sent again meanwhile. */
-    private static final Duration CONNECT = Duration.ofSeconds(10);
+    /** The timeout for a TCP connection. It need not be short: a copy of a pending request is sent meanwhile. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The limit for a whole connection with its TLS handshake: the longest timeout of a call. */
-    private static final Duration HANDSHAKE = Duration.ofSeconds(30);
+    /** The timeout for a whole connection with its TLS handshake: the longest timeout of a call. */
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
 
     /** Longer than the time between two renewals of most leases, so that a renewal seldom needs a new connection. */
     private static final Duration KEEP_ALIVE = Duration.ofMinutes(2);
 
-    /** How long to ask the machine for its region if the ARN of the table has one. Outside AWS, there is no answer. */
-    private static final Duration MACHINE_BESIDE_ARN = Duration.ofSeconds(3);
+    /**
+     * The timeout for querying the instance metadata for the region, if the ARN of the table has one. Outside AWS,
+     * there is no response.
+     */
+    private static final Duration METADATA_TIMEOUT_WITH_ARN = Duration.ofSeconds(3);
 
-    private static final int CONNECTIONS = 200;
+    private static final int MAX_CONNECTIONS = 200;
 
     /** The time that a closed client gets to fail its last requests. */
-    private static final Duration QUIET = Duration.ofMillis(200);
+    private static final Duration QUIET_PERIOD = Duration.ofMillis(200);
 
     /**
      * Opens a client.
      *
-     * <p><b>Blocks</b> until region and credentials are found, up to the limit. The last places to look are in the
-     * network of Amazon's machines. On other machines they may not answer at all.
+     * <p><b>Blocks</b> until region and credentials are found, up to the timeout. The last sources to check are in the
+     * network of Amazon's machines. On other machines they may not respond at all.
      *
      * @param attempts how many times a request is sent at most; with its default settings for DynamoDB, the SDK retries
      *     for up to a minute
-     * @param limit the timeout for region and credentials
+     * @param timeout the timeout for region and credentials
      * @throws RejectedException if the region or the credentials are missing, or if a setting is refused
      */
-    static SdkClients open(AwsOptions options, int attempts, Duration limit) {
+    static OwnedSdkClient open(AwsOptions options, int attempts, Duration timeout) {
         AwsEnvironment environment = AwsEnvironment.ofProcess();
         Destination destination = new Destination(environment, options);
-        EventLoopGroup threads = NetworkThreads.create();
+        EventLoopGroup threads = SdkEventLoopFactory.create();
         RoutedHttpClient http = new RoutedHttpClient(environment, options.warnings(), () -> connections(threads));
         Credentials credentials = null;
         try {
             // This loads much of the SDK. If many programs start at once, it takes seconds, which do not count towards
-            // the limit.
+            // the timeout.
             DynamoDbAsyncClientBuilder builder = builder(attempts, threads).httpClientBuilder(defaults -> http);
             long began = System.nanoTime();
-            Region region = region(destination, options.table(), limit);
-            Duration left = limit.minusNanos(System.nanoTime() - began);
-            Optional<URI> endpoint = destination.endpoint().map(SdkClients::endpoint);
+            Region region = region(destination, options.table(), timeout);
+            Duration left = timeout.minusNanos(System.nanoTime() - began);
+            Optional<URI> endpoint = destination.endpoint().map(OwnedSdkClient::endpoint);
             http.prepare(endpoint.orElseGet(() -> URI.create("https://dynamodb." + region.id() + ".amazonaws.com")));
-            credentials = new Credentials(destination, region, () -> forSignIn(environment, options));
-            found(credentials.provider()::resolveCredentials, left, credentials::explain);
+            credentials = new Credentials(destination, region, () -> credentialsHttpClient(environment, options));
+            lookUp(credentials.provider()::resolveCredentials, left, credentials::explain);
             options.endpoint().ifPresent(builder::endpointOverride);
-            return new SdkClients(
+            return new OwnedSdkClient(
                     client(builder.region(region).credentialsProvider(credentials.provider())), credentials, threads);
         } catch (RuntimeException none) {
             if (credentials != null) {
                 credentials.close();
             }
             http.close();
-            NetworkThreads.end(threads, QUIET);
+            SdkEventLoopFactory.shutDown(threads, QUIET_PERIOD);
             throw none;
         }
     }
 
-    private static SdkHttpClient forSignIn(AwsEnvironment environment, AwsOptions options) {
-        EventLoopGroup threads = NetworkThreads.create();
+    private static SdkHttpClient credentialsHttpClient(AwsEnvironment environment, AwsOptions options) {
+        EventLoopGroup threads = SdkEventLoopFactory.create();
         return new BlockingHttpClient(
                 new RoutedHttpClient(
                         environment,
                         options.warnings(),
                         () -> NettyNioAsyncHttpClient.builder().eventLoopGroup(SdkEventLoopGroup.create(threads))),
-                () -> NetworkThreads.end(threads, QUIET));
+                () -> SdkEventLoopFactory.shutDown(threads, QUIET_PERIOD));
     }
 
-    private static Region region(Destination destination, Optional<String> table, Duration limit) {
-        Optional<String> ofArn = table.flatMap(Destination::regionOfArn);
-        Setting found = destination.region().orElseGet(() -> regionOfMachine(ofArn, limit));
+    private static Region region(Destination destination, Optional<String> table, Duration timeout) {
+        Optional<String> arnRegion = table.flatMap(Destination::regionOfArn);
+        Setting found = destination.region().orElseGet(() -> instanceRegion(arnRegion, timeout));
         if (!DynamoConfig.isRegion(found.value())) {
             throw new RejectedException(
-                    DynamoConfig.noRegion(found.value()) + "; see AWS_REGION, AWS_DEFAULT_REGION and the profile");
+                    DynamoConfig.invalidRegionMessage(found.value()) + "; see AWS_REGION, AWS_DEFAULT_REGION and the profile");
         }
         table.ifPresent(name -> Destination.checkRegionOfArn(name, found));
         return Region.of(found.value());
     }
 
-    private static Setting regionOfMachine(Optional<String> otherwise, Duration limit) {
-        Duration wait = otherwise.isEmpty() ? limit : Collections.min(List.of(MACHINE_BESIDE_ARN, limit.dividedBy(2)));
+    private static Setting instanceRegion(Optional<String> otherwise, Duration timeout) {
+        Duration wait = otherwise.isEmpty() ? timeout : Collections.min(List.of(METADATA_TIMEOUT_WITH_ARN, timeout.dividedBy(2)));
         try {
-            Region region = found(() -> new InstanceProfileRegionProvider().getRegion(), wait, none -> noRegion());
+            Region region = lookUp(() -> new InstanceProfileRegionProvider().getRegion(), wait, none -> missingRegionMessage());
             return new Setting("the region of this machine", region.id());
         } catch (RejectedException none) {
             return new Setting("the ARN", otherwise.orElseThrow(() -> none));
@@ -136,7 +139,7 @@ record SdkClients(DynamoDbAsyncClient client, Credentials credentials, EventLoop
     static DynamoDbAsyncClientBuilder builder(int attempts, EventLoopGroup threads) {
         return DynamoDbAsyncClient.builder()
                 .overrideConfiguration(all -> all.retryStrategy(SdkTable.retries(attempts)))
-                // A completed answer is only handed to another thread, so it needs no executor of its own.
+                // A completed response is only handed to another thread, so it needs no executor of its own.
                 .asyncConfiguration(async ->
                         async.advancedOption(SdkAdvancedAsyncClientOption.FUTURE_COMPLETION_EXECUTOR, Runnable::run))
                 .httpClientBuilder(connections(threads));
@@ -146,11 +149,11 @@ record SdkClients(DynamoDbAsyncClient client, Credentials credentials, EventLoop
     static NettyNioAsyncHttpClient.Builder connections(EventLoopGroup threads) {
         return NettyNioAsyncHttpClient.builder()
                 .eventLoopGroup(SdkEventLoopGroup.create(threads))
-                .connectionTimeout(CONNECT)
-                .tlsNegotiationTimeout(HANDSHAKE)
-                .connectionAcquisitionTimeout(HANDSHAKE)
+                .connectionTimeout(CONNECT_TIMEOUT)
+                .tlsNegotiationTimeout(HANDSHAKE_TIMEOUT)
+                .connectionAcquisitionTimeout(HANDSHAKE_TIMEOUT)
                 .connectionMaxIdleTime(KEEP_ALIVE)
-                .maxConcurrency(CONNECTIONS)
+                .maxConcurrency(MAX_CONNECTIONS)
                 .tcpKeepAlive(true);
     }
 
@@ -174,43 +177,43 @@ record SdkClients(DynamoDbAsyncClient client, Credentials credentials, EventLoop
         }
     }
 
-    /** A search of the SDK in several places. */
-    private interface Search<T> {
-        T look();
+    /** A lookup by the SDK in several sources. */
+    private interface SettingLookup<T> {
+        T find();
     }
 
     /**
-     * Runs a search with a timeout.
+     * Runs a lookup with a timeout.
      *
-     * @param otherwise creates the message for a search without a result, from its failure
+     * @param otherwise creates the message for a lookup without a result, from its failure
      */
-    private static <T> T found(Search<T> search, Duration limit, Function<Throwable, String> otherwise) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        // The search needs its own thread, since the SDK's waiting can be neither limited nor interrupted.
-        Thread looking = new Thread(
+    private static <T> T lookUp(SettingLookup<T> lookup, Duration timeout, Function<Throwable, String> otherwise) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        // The lookup needs its own thread, since the SDK's waiting can be neither limited nor interrupted.
+        Thread thread = new Thread(
                 () -> {
                     try {
-                        answer.complete(search.look());
+                        result.complete(lookup.find());
                     } catch (RuntimeException none) {
-                        answer.completeExceptionally(none);
+                        result.completeExceptionally(none);
                     }
                 },
                 "claviger-aws-settings");
-        looking.setDaemon(true);
-        looking.start();
+        thread.setDaemon(true);
+        thread.start();
         try {
-            return answer.get(Math.max(0, limit.toNanos()), TimeUnit.NANOSECONDS);
+            return result.get(Math.max(0, timeout.toNanos()), TimeUnit.NANOSECONDS);
         } catch (ExecutionException failed) {
             throw new RejectedException(otherwise.apply(Objects.requireNonNullElse(failed.getCause(), failed)));
-        } catch (TimeoutException late) {
-            throw new RejectedException(otherwise.apply(late));
+        } catch (TimeoutException timedOut) {
+            throw new RejectedException(otherwise.apply(timedOut));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new UnavailableException("interrupted while looking for the settings of AWS");
         }
     }
 
-    private static String noRegion() {
+    private static String missingRegionMessage() {
         return "no AWS region: set AWS_REGION, name a profile that has one, or give it: dynamodb:TABLE?region=… or, to"
                 + " 'claviger table', --region";
     }
@@ -219,6 +222,6 @@ record SdkClients(DynamoDbAsyncClient client, Credentials credentials, EventLoop
     public void close() {
         client.close();
         credentials.close();
-        NetworkThreads.end(threads, QUIET);
+        SdkEventLoopFactory.shutDown(threads, QUIET_PERIOD);
     }
 }

@@ -7,7 +7,7 @@ import java.net.URISyntaxException;
 import java.util.List;
 
 /** Parses an address {@code dynamodb:TABLE?OPTION=VALUE&…}. */
-final class DynamoUri {
+final class DynamoUriParser {
     static final String SCHEME = "dynamodb";
 
     private static final String FORM = SCHEME + ":TABLE?OPTION=VALUE&…";
@@ -22,7 +22,7 @@ final class DynamoUri {
             "partition",
             "prefix-watch-interval");
 
-    private DynamoUri() {}
+    private DynamoUriParser() {}
 
     static DynamoConfig parse(String text) {
         // The end of the text may belong to the partition, whose stray characters are refused.
@@ -32,12 +32,12 @@ final class DynamoUri {
             throw new IllegalArgumentException(StrayCharacters.quoted(uri) + " names no table: " + FORM);
         }
         String rest = uri.substring(start.length());
-        int question = rest.indexOf('?');
+        int queryStart = rest.indexOf('?');
         UrlOptions options =
-                question < 0 ? UrlOptions.none() : UrlOptions.parse(rest.substring(question + 1), "a table", OPTIONS);
+                queryStart < 0 ? UrlOptions.none() : UrlOptions.parse(rest.substring(queryStart + 1), "a table", OPTIONS);
         return apply(
                         options,
-                        DynamoConfig.builder(StrayCharacters.remove(question < 0 ? rest : rest.substring(0, question))))
+                        DynamoConfig.builder(StrayCharacters.remove(queryStart < 0 ? rest : rest.substring(0, queryStart))))
                 .build();
     }
 

@@ -33,13 +33,13 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
  * <p>Reading follows the rules of Go: names may differ in upper and lower case, unknown names are ignored, and NULL is
  * read as an empty list.
  */
-final class GoStructs {
+final class GoStructCodec {
     private static final Gson GSON = new GsonBuilder()
-            .registerTypeAdapterFactory(new ExactScalars())
-            .registerTypeAdapterFactory(new Optionals())
+            .registerTypeAdapterFactory(new StrictScalarAdapterFactory())
+            .registerTypeAdapterFactory(new OptionalAdapterFactory())
             .create();
 
-    private GoStructs() {}
+    private GoStructCodec() {}
 
     static AttributeValue marshal(Record in) {
         ItemJson.Document struct;
@@ -59,28 +59,28 @@ final class GoStructs {
     }
 
     /** Refuses a null that gson would leave out, and that {@link #unmarshal} would not read as null. */
-    private static void refuseNulls(@Nullable Object value, Type type, String place)
+    private static void refuseNulls(@Nullable Object value, Type type, String path)
             throws ReflectiveOperationException {
         Type raw = type instanceof ParameterizedType generic ? generic.getRawType() : type;
         if (value == null && (type instanceof Class<?> || raw == List.class || raw == Optional.class)) {
-            throw new IllegalArgumentException(place + " is null. Use an Optional for a value that may be missing");
+            throw new IllegalArgumentException(path + " is null. Use an Optional for a value that may be missing");
         }
         if (value instanceof Record) {
             for (RecordComponent component : value.getClass().getRecordComponents()) {
                 Method accessor = component.getAccessor();
                 // A public record of a module that does not open its package is readable too.
                 var unused = accessor.trySetAccessible();
-                refuseNulls(accessor.invoke(value), component.getGenericType(), place + "." + component.getName());
+                refuseNulls(accessor.invoke(value), component.getGenericType(), path + "." + component.getName());
             }
         } else if (type instanceof ParameterizedType generic) {
             Type content = generic.getActualTypeArguments()[0];
             if (value instanceof List<?> items) {
                 int index = 0;
                 for (Object item : items) {
-                    refuseNulls(item, content, place + "[" + index++ + "]");
+                    refuseNulls(item, content, path + "[" + index++ + "]");
                 }
             } else if (value instanceof Optional<?> optional && optional.isPresent()) {
-                refuseNulls(optional.get(), content, place);
+                refuseNulls(optional.get(), content, path);
             }
         }
     }
@@ -90,12 +90,12 @@ final class GoStructs {
             throw new IllegalArgumentException(
                     "a " + type.getSimpleName() + " is an M, but this is of type " + item.type());
         }
-        JsonElement fitted = fitted(JsonParser.parseString(ItemJson.write(map)), type, "$");
+        JsonElement normalized = normalize(JsonParser.parseString(ItemJson.write(map)), type, "$");
         try {
             // As text, because gson does not check the range of numbers in a tree.
-            return GSON.fromJson(fitted.toString(), type);
-        } catch (RuntimeException unfit) {
-            throw new IllegalArgumentException("this is no " + type.getSimpleName() + ": " + unfit.getMessage(), unfit);
+            return GSON.fromJson(normalized.toString(), type);
+        } catch (RuntimeException invalid) {
+            throw new IllegalArgumentException("this is no " + type.getSimpleName() + ": " + invalid.getMessage(), invalid);
         }
     }
 
@@ -103,12 +103,12 @@ final class GoStructs {
      * Renames the members of a JSON object to the names of the record's components. Refuses a missing value, for which
      * gson would set 0 or null.
      */
-    private static JsonElement fitted(JsonElement json, Type type, String place) {
+    private static JsonElement normalize(JsonElement json, Type type, String path) {
         if (type instanceof Class<?> plain) {
             if (json.isJsonNull()) {
-                throw new IllegalArgumentException(place + ": missing");
+                throw new IllegalArgumentException(path + ": missing");
             }
-            return plain.isRecord() && json.isJsonObject() ? fitted(json.getAsJsonObject(), plain, place) : json;
+            return plain.isRecord() && json.isJsonObject() ? normalize(json.getAsJsonObject(), plain, path) : json;
         }
         if (!(type instanceof ParameterizedType generic)) {
             return json;
@@ -117,20 +117,20 @@ final class GoStructs {
         if (generic.getRawType() == List.class && (json.isJsonArray() || json.isJsonNull())) {
             JsonArray items = new JsonArray();
             for (JsonElement item : json.isJsonNull() ? items : json.getAsJsonArray()) {
-                items.add(fitted(item, content, place + "[" + items.size() + "]"));
+                items.add(normalize(item, content, path + "[" + items.size() + "]"));
             }
             return items;
         }
-        return generic.getRawType() == Optional.class && !json.isJsonNull() ? fitted(json, content, place) : json;
+        return generic.getRawType() == Optional.class && !json.isJsonNull() ? normalize(json, content, path) : json;
     }
 
-    private static JsonObject fitted(JsonObject members, Class<?> record, String place) {
-        JsonObject fitted = new JsonObject();
+    private static JsonObject normalize(JsonObject members, Class<?> record, String path) {
+        JsonObject normalized = new JsonObject();
         for (RecordComponent component : record.getRecordComponents()) {
             String name = component.getName();
-            fitted.add(name, fitted(find(members, name), component.getGenericType(), place + "." + name));
+            normalized.add(name, normalize(find(members, name), component.getGenericType(), path + "." + name));
         }
-        return fitted;
+        return normalized;
     }
 
     private static JsonElement find(JsonObject members, String name) {
@@ -143,7 +143,7 @@ final class GoStructs {
     }
 
     /** Converts an empty {@code Optional} to null, which gson leaves out. */
-    private static final class Optionals implements TypeAdapterFactory {
+    private static final class OptionalAdapterFactory implements TypeAdapterFactory {
         @Override
         @SuppressWarnings("unchecked")
         public <T> @Nullable TypeAdapter<T> create(Gson gson, TypeToken<T> type) {

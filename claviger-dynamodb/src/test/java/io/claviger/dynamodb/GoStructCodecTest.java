@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 
 /** Tests that no conversion of a struct changes a value. */
-class GoStructsTest {
+class GoStructCodecTest {
     record OfEnum(DayOfWeek value) {}
 
     record OfBoolean(boolean value) {}

@@ -16,16 +16,16 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** The SDK's client on Claviger's network threads. */
-class NetworkThreadsE2eTest {
+class SdkEventLoopFactoryE2eTest {
     @Test
     void anIdleThreadGetsTheWholeQuietPeriod() throws Exception {
         Duration quiet = Duration.ofMillis(200);
-        EventLoopGroup threads = NetworkThreads.create();
+        EventLoopGroup threads = SdkEventLoopFactory.create();
         EventExecutor idle = threads.next();
         idle.submit(() -> {}).get();
         Thread.sleep(quiet.toMillis());
         long began = System.nanoTime();
-        NetworkThreads.end(threads, quiet);
+        SdkEventLoopFactory.shutDown(threads, quiet);
         idle.terminationFuture().get();
         assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThanOrEqualTo(quiet);
     }
@@ -33,8 +33,8 @@ class NetworkThreadsE2eTest {
     /** The SDK can lose the failure only on some of its threads and with a certain timing, so the test asks often. */
     @Test
     void everyRequestToAnUnknownHostFailsAtOnce() {
-        EventLoopGroup threads = NetworkThreads.create();
-        try (DynamoDbAsyncClient client = SdkClients.builder(1, threads)
+        EventLoopGroup threads = SdkEventLoopFactory.create();
+        try (DynamoDbAsyncClient client = OwnedSdkClient.builder(1, threads)
                 .region(Region.EU_WEST_1)
                 .credentialsProvider(AnonymousCredentialsProvider.create())
                 .endpointOverride(URI.create("http://" + UnknownHost.NAME))

@@ -35,33 +35,33 @@ import software.amazon.awssdk.services.dynamodb.model.TableDescription;
 import software.amazon.awssdk.services.dynamodb.model.TableStatus;
 
 /** Connects to the table of a configuration, and checks that it can store locks. */
-final class Connection {
+final class DynamoTableConnector {
     /** How many times a request is sent at most. With its default settings for DynamoDB, the SDK retries for up to a minute. */
-    static final int ATTEMPTS = 3;
+    static final int MAX_ATTEMPTS = 3;
 
     /** An attempt to describe the table takes at most the connect timeout divided by this, which leaves time for a retry. */
-    private static final int ATTEMPT_PART = 2;
+    private static final int ATTEMPT_TIMEOUT_DIVISOR = 2;
 
-    private Connection() {}
+    private DynamoTableConnector() {}
 
-    /** Opens a client's backend, as {@link DynamoConfig#connect} says. */
+    /** Opens a client's backend, as {@link DynamoConfig#connect} specifies. */
     static DynamoBackend open(DynamoConfig config) {
         config.client().ifPresent(own -> checkRegion(config.table(), own));
         SdkTable table = config.client()
-                .map(own -> SdkTable.borrowing(own, config.table(), keys(config), ATTEMPTS))
-                .orElseGet(() -> ofOurOwn(config));
+                .map(own -> SdkTable.borrowing(own, config.table(), keyMapper(config), MAX_ATTEMPTS))
+                .orElseGet(() -> openWithOwnClient(config));
         SendTime sent = SendTime.now(SystemTime.INSTANCE);
         DescribeTableResponse described;
         try {
-            described = described(config, table);
-            check(config, described.table());
+            described = describeWithRetry(config, table);
+            checkTable(config, described.table());
             TableSchema.globalTableWarning(described.table()).ifPresent(config.warnings());
         } catch (CompletionException failed) {
             table.close();
-            throw refusal(config, failed);
-        } catch (RuntimeException unfit) {
+            throw toApiException(config, failed);
+        } catch (RuntimeException invalid) {
             table.close();
-            throw unfit;
+            throw invalid;
         }
         DynamoSettings settings = new DynamoSettings(
                 config.label(),
@@ -97,7 +97,7 @@ final class Connection {
         }
     }
 
-    private static Keys keys(DynamoConfig config) {
+    private static Keys keyMapper(DynamoConfig config) {
         return config.layout() == DynamoLayout.DYNALOCK ? Keys.locks(config.partition()) : Keys.whole();
     }
 
@@ -109,50 +109,50 @@ final class Connection {
         };
     }
 
-    private static SdkTable ofOurOwn(DynamoConfig config) {
+    private static SdkTable openWithOwnClient(DynamoConfig config) {
         AwsOptions options = new AwsOptions(
                 Optional.of(config.table()),
                 config.region(),
                 config.endpoint(),
                 config.layout() == DynamoLayout.LYNK,
                 config.warnings());
-        SdkClients own = SdkClients.open(options, ATTEMPTS, config.connectTimeout());
-        return new SdkTable(own.client(), config.table(), keys(config), own::close);
+        OwnedSdkClient own = OwnedSdkClient.open(options, MAX_ATTEMPTS, config.connectTimeout());
+        return new SdkTable(own.client(), config.table(), keyMapper(config), own::close);
     }
 
     /**
      * Describes the table, with one retry after a timeout. The first call also loads much of the SDK. If many programs
      * start at once, loading alone can take longer than the timeout.
      */
-    private static DescribeTableResponse described(DynamoConfig config, SdkTable table) {
+    private static DescribeTableResponse describeWithRetry(DynamoConfig config, SdkTable table) {
         try {
-            return table.describe(describe(config)).join();
-        } catch (CompletionException late) {
-            if (!NoAnswer.isLate(UserCallbacks.cause(late))) {
-                throw late;
+            return table.describe(describeRequest(config)).join();
+        } catch (CompletionException failure) {
+            if (!NoAnswer.isLate(UserCallbacks.cause(failure))) {
+                throw failure;
             }
-            return table.describe(describe(config)).join();
+            return table.describe(describeRequest(config)).join();
         }
     }
 
-    private static DescribeTableRequest describe(DynamoConfig config) {
+    private static DescribeTableRequest describeRequest(DynamoConfig config) {
         return DescribeTableRequest.builder()
                 .tableName(config.table())
                 .overrideConfiguration(limits -> limits.apiCallTimeout(config.connectTimeout())
-                        .apiCallAttemptTimeout(config.connectTimeout().dividedBy(ATTEMPT_PART)))
+                        .apiCallAttemptTimeout(config.connectTimeout().dividedBy(ATTEMPT_TIMEOUT_DIVISOR)))
                 .build();
     }
 
-    private static void check(DynamoConfig config, @Nullable TableDescription table) {
+    private static void checkTable(DynamoConfig config, @Nullable TableDescription table) {
         if (table == null) {
             throw new RejectedException(
                     SdkFailures.noDynamo("it does not describe the table '" + config.table() + "'"));
         }
         String key = TableSchema.key(table);
-        String wanted = TableSchema.of(config.layout()).keyInWords();
-        if (!key.equals(wanted)) {
+        String requiredKey = TableSchema.of(config.layout()).keyText();
+        if (!key.equals(requiredKey)) {
             throw new RejectedException("the table '" + config.table() + "' has the key " + key
-                    + ", but locks in the layout " + TableSchema.word(config.layout()) + " need the key " + wanted);
+                    + ", but locks in the layout " + TableSchema.layoutName(config.layout()) + " need the key " + requiredKey);
         }
         if (table.tableStatus() == TableStatus.CREATING || table.tableStatus() == TableStatus.DELETING) {
             throw new RejectedException("the table '" + config.table() + "' is " + table.tableStatus()
@@ -160,14 +160,14 @@ final class Connection {
         }
     }
 
-    private static RuntimeException refusal(DynamoConfig config, CompletionException failure) {
+    private static RuntimeException toApiException(DynamoConfig config, CompletionException failure) {
         Outcome.Failed failed = SdkFailures.failed(failure, config.table());
         if (failed.kind() != Outcome.Kind.HOPELESS) {
             return new UnavailableException(failed.message());
         }
-        String more = SdkFailures.isMissingTable(failure)
+        String advice = SdkFailures.isMissingTable(failure)
                 ? "; create it (claviger table create), or see whether region and endpoint are right"
                 : "";
-        return new RejectedException(failed.message() + more);
+        return new RejectedException(failed.message() + advice);
     }
 }

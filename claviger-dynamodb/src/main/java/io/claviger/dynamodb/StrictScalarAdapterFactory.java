@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Makes gson refuse an enum, a boolean or a number that it would read as another value: an unknown constant as null,
  * {@code "yes"} as false, 200 as the byte -56, or 1e39 as an infinite float.
  */
-final class ExactScalars implements TypeAdapterFactory {
+final class StrictScalarAdapterFactory implements TypeAdapterFactory {
     /** The greatest exponent of a {@code BigInteger}, as in gson. A short text can stand for gigabytes of digits. */
     private static final int MAX_EXPONENT = 10_000;
 
@@ -31,10 +31,10 @@ final class ExactScalars implements TypeAdapterFactory {
             Short.class, BigDecimal::shortValueExact,
             Integer.class, BigDecimal::intValueExact,
             Long.class, BigDecimal::longValueExact,
-            BigInteger.class, ExactScalars::bigInteger);
+            BigInteger.class, StrictScalarAdapterFactory::bigInteger);
 
     /** Reads a value that is not JSON's null. Returns null if the value does not fit. */
-    private interface Reading {
+    private interface ScalarReader {
         @Nullable
         Object read(JsonReader in) throws IOException;
     }
@@ -42,48 +42,48 @@ final class ExactScalars implements TypeAdapterFactory {
     @Override
     public <T> @Nullable TypeAdapter<T> create(Gson gson, TypeToken<T> token) {
         Class<?> type = MethodType.methodType(token.getRawType()).wrap().returnType();
-        TypeAdapter<T> usual = gson.getDelegateAdapter(this, token);
+        TypeAdapter<T> delegate = gson.getDelegateAdapter(this, token);
         Function<BigDecimal, Object> narrow = WHOLE_NUMBERS.get(type);
         String inRange = "number in the range of " + token.getRawType().getSimpleName();
         if (narrow != null) {
-            return exact(usual, "a whole " + inRange, in -> whole(in.nextString(), narrow));
+            return strict(delegate, "a whole " + inRange, in -> parseWholeNumber(in.nextString(), narrow));
         }
         if (type == Float.class || type == Double.class) {
-            return exact(usual, "a " + inRange, in -> finite((Number) usual.read(in)));
+            return strict(delegate, "a " + inRange, in -> finite((Number) delegate.read(in)));
         }
         if (type == Boolean.class) {
-            return exact(usual, "true or false", ExactScalars::truth);
+            return strict(delegate, "true or false", StrictScalarAdapterFactory::readBoolean);
         }
-        return type.isEnum() ? exact(usual, "one of " + Arrays.toString(type.getEnumConstants()), usual::read) : usual;
+        return type.isEnum() ? strict(delegate, "one of " + Arrays.toString(type.getEnumConstants()), delegate::read) : delegate;
     }
 
-    private static <T> TypeAdapter<T> exact(TypeAdapter<T> usual, String expected, Reading reading) {
+    private static <T> TypeAdapter<T> strict(TypeAdapter<T> delegate, String expected, ScalarReader reader) {
         return new TypeAdapter<>() {
             @Override
             public void write(JsonWriter out, T value) throws IOException {
-                usual.write(out, value);
+                delegate.write(out, value);
             }
 
             @Override
             @SuppressWarnings("unchecked")
             public T read(JsonReader in) throws IOException {
                 if (in.peek() == JsonToken.NULL) {
-                    return usual.read(in);
+                    return delegate.read(in);
                 }
-                String place = in.getPath();
-                Object value = reading.read(in);
+                String path = in.getPath();
+                Object value = reader.read(in);
                 if (value == null) {
-                    throw new JsonSyntaxException(place + ": " + expected + " is expected");
+                    throw new JsonSyntaxException(path + ": " + expected + " is expected");
                 }
                 return (T) value;
             }
         };
     }
 
-    private static @Nullable Object whole(String text, Function<BigDecimal, Object> narrow) {
+    private static @Nullable Object parseWholeNumber(String text, Function<BigDecimal, Object> narrow) {
         try {
             return narrow.apply(new BigDecimal(text));
-        } catch (ArithmeticException | NumberFormatException unfit) {
+        } catch (ArithmeticException | NumberFormatException invalid) {
             return null;
         }
     }
@@ -99,7 +99,7 @@ final class ExactScalars implements TypeAdapterFactory {
         return Double.isFinite(number.doubleValue()) ? number : null;
     }
 
-    private static @Nullable Boolean truth(JsonReader in) throws IOException {
+    private static @Nullable Boolean readBoolean(JsonReader in) throws IOException {
         if (in.peek() != JsonToken.STRING) {
             return in.nextBoolean();
         }
