@@ -4,8 +4,8 @@ import io.claviger.RejectedException;
 import io.claviger.UnavailableException;
 import io.claviger.backend.UserCallbacks;
 import io.claviger.dynamodb.aws.AwsOptions;
-import io.claviger.dynamodb.aws.Destination;
-import io.claviger.dynamodb.aws.Setting;
+import io.claviger.dynamodb.aws.AwsDestinationResolver;
+import io.claviger.dynamodb.aws.AwsSetting;
 import io.claviger.dynamodb.items.DynalockLayout;
 import io.claviger.dynamodb.items.Keys;
 import io.claviger.dynamodb.items.Layout;
@@ -86,12 +86,12 @@ final class DynamoTableConnector {
     }
 
     private static void checkRegion(String table, DynamoDbAsyncClient own) {
-        if (Destination.regionOfArn(table).isEmpty()) {
+        if (AwsDestinationResolver.regionOfArn(table).isEmpty()) {
             return;
         }
         try {
             Region region = own.serviceClientConfiguration().region();
-            Destination.checkRegionOfArn(table, new Setting("the region of the SDK client", region.id()));
+            AwsDestinationResolver.checkRegionOfArn(table, new AwsSetting("the region of the SDK client", region.id()));
         } catch (UnsupportedOperationException unknown) {
             // A client that the SDK has not built may hide its region. DynamoDB then refuses the ARN itself.
         }

@@ -5,10 +5,10 @@ import io.claviger.UnavailableException;
 import io.claviger.dynamodb.aws.AwsEnvironment;
 import io.claviger.dynamodb.aws.AwsOptions;
 import io.claviger.dynamodb.aws.BlockingHttpClient;
-import io.claviger.dynamodb.aws.Credentials;
-import io.claviger.dynamodb.aws.Destination;
-import io.claviger.dynamodb.aws.RoutedHttpClient;
-import io.claviger.dynamodb.aws.Setting;
+import io.claviger.dynamodb.aws.AwsCredentialsResolver;
+import io.claviger.dynamodb.aws.AwsDestinationResolver;
+import io.claviger.dynamodb.aws.ProxyRoutingHttpClient;
+import io.claviger.dynamodb.aws.AwsSetting;
 import io.claviger.dynamodb.sdk.SdkTable;
 import io.netty.channel.EventLoopGroup;
 import java.net.URI;
@@ -41,7 +41,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClientBuilder;
  * @param threads the network threads of the client. If the SDK created them, closing the client would wait two seconds
  *     for their end
  */
-record OwnedSdkClient(DynamoDbAsyncClient client, Credentials credentials, EventLoopGroup threads)
+record OwnedSdkClient(DynamoDbAsyncClient client, AwsCredentialsResolver credentials, EventLoopGroup threads)
         implements AutoCloseable {
     /** The timeout for a TCP connection. It need not be short: a copy of a pending request is sent meanwhile. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
@@ -76,10 +76,10 @@ record OwnedSdkClient(DynamoDbAsyncClient client, Credentials credentials, Event
      */
     static OwnedSdkClient open(AwsOptions options, int attempts, Duration timeout) {
         AwsEnvironment environment = AwsEnvironment.ofProcess();
-        Destination destination = new Destination(environment, options);
+        AwsDestinationResolver destination = new AwsDestinationResolver(environment, options);
         EventLoopGroup threads = SdkEventLoopFactory.create();
-        RoutedHttpClient http = new RoutedHttpClient(environment, options.warnings(), () -> connections(threads));
-        Credentials credentials = null;
+        ProxyRoutingHttpClient http = new ProxyRoutingHttpClient(environment, options.warnings(), () -> connections(threads));
+        AwsCredentialsResolver credentials = null;
         try {
             // This loads much of the SDK. If many programs start at once, it takes seconds, which do not count towards
             // the timeout.
@@ -89,7 +89,7 @@ record OwnedSdkClient(DynamoDbAsyncClient client, Credentials credentials, Event
             Duration left = timeout.minusNanos(System.nanoTime() - began);
             Optional<URI> endpoint = destination.endpoint().map(OwnedSdkClient::endpoint);
             http.prepare(endpoint.orElseGet(() -> URI.create("https://dynamodb." + region.id() + ".amazonaws.com")));
-            credentials = new Credentials(destination, region, () -> credentialsHttpClient(environment, options));
+            credentials = new AwsCredentialsResolver(destination, region, () -> credentialsHttpClient(environment, options));
             lookUp(credentials.provider()::resolveCredentials, left, credentials::explain);
             options.endpoint().ifPresent(builder::endpointOverride);
             return new OwnedSdkClient(
@@ -107,31 +107,31 @@ record OwnedSdkClient(DynamoDbAsyncClient client, Credentials credentials, Event
     private static SdkHttpClient credentialsHttpClient(AwsEnvironment environment, AwsOptions options) {
         EventLoopGroup threads = SdkEventLoopFactory.create();
         return new BlockingHttpClient(
-                new RoutedHttpClient(
+                new ProxyRoutingHttpClient(
                         environment,
                         options.warnings(),
                         () -> NettyNioAsyncHttpClient.builder().eventLoopGroup(SdkEventLoopGroup.create(threads))),
                 () -> SdkEventLoopFactory.shutDown(threads, QUIET_PERIOD));
     }
 
-    private static Region region(Destination destination, Optional<String> table, Duration timeout) {
-        Optional<String> arnRegion = table.flatMap(Destination::regionOfArn);
-        Setting found = destination.region().orElseGet(() -> instanceRegion(arnRegion, timeout));
+    private static Region region(AwsDestinationResolver destination, Optional<String> table, Duration timeout) {
+        Optional<String> arnRegion = table.flatMap(AwsDestinationResolver::regionOfArn);
+        AwsSetting found = destination.region().orElseGet(() -> instanceRegion(arnRegion, timeout));
         if (!DynamoConfig.isRegion(found.value())) {
             throw new RejectedException(
                     DynamoConfig.invalidRegionMessage(found.value()) + "; see AWS_REGION, AWS_DEFAULT_REGION and the profile");
         }
-        table.ifPresent(name -> Destination.checkRegionOfArn(name, found));
+        table.ifPresent(name -> AwsDestinationResolver.checkRegionOfArn(name, found));
         return Region.of(found.value());
     }
 
-    private static Setting instanceRegion(Optional<String> otherwise, Duration timeout) {
+    private static AwsSetting instanceRegion(Optional<String> otherwise, Duration timeout) {
         Duration wait = otherwise.isEmpty() ? timeout : Collections.min(List.of(METADATA_TIMEOUT_WITH_ARN, timeout.dividedBy(2)));
         try {
             Region region = lookUp(() -> new InstanceProfileRegionProvider().getRegion(), wait, none -> missingRegionMessage());
-            return new Setting("the region of this machine", region.id());
+            return new AwsSetting("the region of this machine", region.id());
         } catch (RejectedException none) {
-            return new Setting("the ARN", otherwise.orElseThrow(() -> none));
+            return new AwsSetting("the ARN", otherwise.orElseThrow(() -> none));
         }
     }
 
@@ -165,7 +165,7 @@ record OwnedSdkClient(DynamoDbAsyncClient client, Credentials credentials, Event
         }
     }
 
-    private static URI endpoint(Setting configured) {
+    private static URI endpoint(AwsSetting configured) {
         try {
             URI address = new URI(configured.value());
             DynamoConfig.checkEndpoint(address);

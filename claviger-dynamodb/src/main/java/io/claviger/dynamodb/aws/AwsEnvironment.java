@@ -45,8 +45,8 @@ public final class AwsEnvironment {
         return new AwsEnvironment(System::getenv, System::getProperty);
     }
 
-    private Optional<ProfileFile> read(Optional<Setting> named, String usual, ProfileFile.Type type) {
-        Path path = path(named.map(Setting::value).orElse("~/.aws/" + usual));
+    private Optional<ProfileFile> read(Optional<AwsSetting> named, String defaultPath, ProfileFile.Type type) {
+        Path path = path(named.map(AwsSetting::value).orElse("~/.aws/" + defaultPath));
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
             if (named.isPresent() && named.get().value().matches("~[^/].*|.*\\$.*")) {
                 throw new RejectedException(named.get()
@@ -66,46 +66,46 @@ public final class AwsEnvironment {
         if (!text.startsWith("~/")) {
             return Path.of(text);
         }
-        Optional<Setting> home =
+        Optional<AwsSetting> home =
                 variable("HOME").or(() -> variable("USERPROFILE")).or(() -> property("user.home"));
-        return Path.of(home.map(Setting::value).orElse("") + text.substring(1));
+        return Path.of(home.map(AwsSetting::value).orElse("") + text.substring(1));
     }
 
-    Optional<Setting> variable(String name) {
+    Optional<AwsSetting> variable(String name) {
         return rawVariable(name).filter(set -> !set.value().isEmpty());
     }
 
     /** Returns a variable even if it is blank. */
-    Optional<Setting> rawVariable(String name) {
-        return Optional.ofNullable(variables.apply(name)).map(value -> new Setting(name, value.strip()));
+    Optional<AwsSetting> rawVariable(String name) {
+        return Optional.ofNullable(variables.apply(name)).map(value -> new AwsSetting(name, value.strip()));
     }
 
-    Optional<Setting> property(String name) {
+    Optional<AwsSetting> property(String name) {
         return Optional.ofNullable(properties.apply(name))
                 .filter(value -> !value.isBlank())
-                .map(value -> new Setting("-D" + name, value.strip()));
+                .map(value -> new AwsSetting("-D" + name, value.strip()));
     }
 
     /** Returns a system property, or else a variable. */
-    Optional<Setting> setting(String property, String variable) {
+    Optional<AwsSetting> setting(String property, String variable) {
         return property(property).or(() -> variable(variable));
     }
 
     /** For the SDK, a blank name of a profile or of its file is a name like any other. */
-    private Optional<Setting> rawSetting(String property, String variable) {
+    private Optional<AwsSetting> rawSetting(String property, String variable) {
         return Optional.ofNullable(properties.apply(property))
-                .map(value -> new Setting("-D" + property, value.strip()))
+                .map(value -> new AwsSetting("-D" + property, value.strip()))
                 .or(() -> rawVariable(variable));
     }
 
     /** Returns the setting that names the profile in use; empty = the profile {@code default}. */
-    Optional<Setting> profileSetting() {
+    Optional<AwsSetting> profileSetting() {
         return rawSetting("aws.profile", "AWS_PROFILE");
     }
 
     /** Returns the profile in use. */
     AwsProfile profile() {
-        return profile(profileSetting().map(Setting::value).orElse("default"));
+        return profile(profileSetting().map(AwsSetting::value).orElse("default"));
     }
 
     /** Returns the profile of that name, which may not exist. */
@@ -114,7 +114,7 @@ public final class AwsEnvironment {
     }
 
     /** Returns the profile that boto3 uses. */
-    AwsProfile profileOfBoto3() {
+    AwsProfile boto3Profile() {
         return variable("AWS_DEFAULT_PROFILE").map(set -> profile(set.value())).orElseGet(this::profile);
     }
 }

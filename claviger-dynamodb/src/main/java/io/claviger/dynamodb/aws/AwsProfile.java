@@ -22,7 +22,7 @@ record AwsProfile(String name, ProfileFile files, ProfileFile credentialsFile) {
     }
 
     /** @throws RejectedException if the key is not in lower case, which only boto3 and the AWS CLI accept */
-    Optional<Setting> get(String key) {
+    Optional<AwsSetting> get(String key) {
         Map<String, String> all = files.profile(name).map(Profile::properties).orElse(Map.of());
         for (String written : all.keySet()) {
             if (written.equalsIgnoreCase(key) && !all.containsKey(key)) {
@@ -31,11 +31,11 @@ record AwsProfile(String name, ProfileFile files, ProfileFile credentialsFile) {
         }
         return Optional.ofNullable(all.get(key))
                 .filter(value -> !value.isBlank())
-                .map(value -> new Setting(key + " of " + this, value));
+                .map(value -> new AwsSetting(key + " of " + this, value));
     }
 
     /** @throws RejectedException if the key is missing */
-    Setting need(String key, Setting reason) {
+    AwsSetting require(String key, AwsSetting reason) {
         return get(key).orElseThrow(() -> new RejectedException(reason.name() + " also needs " + key));
     }
 
@@ -46,14 +46,14 @@ record AwsProfile(String name, ProfileFile files, ProfileFile credentialsFile) {
      * @param kind the first word of the section's title, such as {@code sso-session}
      * @throws RejectedException if that section does not exist
      */
-    Optional<Setting> inSection(String reference, String kind, String key) {
+    Optional<AwsSetting> inSection(String reference, String kind, String key) {
         return get(reference).flatMap(named -> {
             String title = "[" + kind + " " + named.value() + "]";
             return files.getSection(kind, named.value())
                     .orElseThrow(() -> new RejectedException(
                             named.name() + " names the section " + title + ", which the config file lacks"))
                     .property(key)
-                    .map(value -> new Setting(key + " of " + title, value));
+                    .map(value -> new AwsSetting(key + " of " + title, value));
         });
     }
 

@@ -35,7 +35,7 @@ import software.amazon.awssdk.utils.BinaryUtils;
 public record BlockingHttpClient(SdkAsyncHttpClient client, Runnable closing) implements SdkHttpClient {
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-        return new Call(client, request);
+        return new BlockingRequest(client, request);
     }
 
     @Override
@@ -44,13 +44,13 @@ public record BlockingHttpClient(SdkAsyncHttpClient client, Runnable closing) im
         closing.run();
     }
 
-    private static final class Call implements ExecutableHttpRequest, SdkAsyncHttpResponseHandler {
+    private static final class BlockingRequest implements ExecutableHttpRequest, SdkAsyncHttpResponseHandler {
         private final SdkAsyncHttpClient client;
         private final HttpExecuteRequest request;
         private final CompletableFuture<SdkHttpResponse> head = new CompletableFuture<>();
         private final CompletableFuture<byte[]> body = new CompletableFuture<>();
 
-        Call(SdkAsyncHttpClient client, HttpExecuteRequest request) {
+        BlockingRequest(SdkAsyncHttpClient client, HttpExecuteRequest request) {
             this.client = client;
             this.request = request;
         }
@@ -59,7 +59,7 @@ public record BlockingHttpClient(SdkAsyncHttpClient client, Runnable closing) im
         public HttpExecuteResponse call() throws IOException {
             CompletableFuture<Void> exchange = client.execute(AsyncExecuteRequest.builder()
                     .request(request.httpRequest())
-                    .requestContentPublisher(new Content(AsyncRequestBody.fromBytes(content())))
+                    .requestContentPublisher(new RequestBodyPublisher(AsyncRequestBody.fromBytes(content())))
                     .responseHandler(this)
                     .build());
             try {
@@ -116,7 +116,7 @@ public record BlockingHttpClient(SdkAsyncHttpClient client, Runnable closing) im
         }
     }
 
-    private record Content(AsyncRequestBody bytes) implements SdkHttpContentPublisher {
+    private record RequestBodyPublisher(AsyncRequestBody bytes) implements SdkHttpContentPublisher {
         @Override
         public Optional<Long> contentLength() {
             return bytes.contentLength();

@@ -1,6 +1,6 @@
 /**
  * The settings of AWS's tools: account, region, endpoint, proxy and CAs. Start with
- * {@link io.claviger.dynamodb.aws.Destination}.
+ * {@link io.claviger.dynamodb.aws.AwsDestinationResolver}.
  *
  * <p>Internal; may change in any release.
  */

@@ -69,10 +69,10 @@ class SignInFailuresTest {
                 "HOME", home.toString(),
                 "AWS_WEB_IDENTITY_TOKEN_FILE", home.resolve("token").toString(),
                 "AWS_ROLE_ARN", "arn:aws:iam::111111111111:role/jobs");
-        Destination destination = new Destination(
+        AwsDestinationResolver destination = new AwsDestinationResolver(
                 new AwsEnvironment(variables::get, name -> null),
                 new AwsOptions(Optional.empty(), Optional.empty(), Optional.empty(), false, warning -> {}));
-        try (Credentials credentials = new Credentials(destination, Region.EU_WEST_1, () -> new FailingSts(status))) {
+        try (AwsCredentialsResolver credentials = new AwsCredentialsResolver(destination, Region.EU_WEST_1, () -> new FailingSts(status))) {
             return read(credentials.provider());
         }
     }

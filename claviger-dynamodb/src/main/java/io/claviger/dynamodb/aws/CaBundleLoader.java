@@ -20,44 +20,44 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the file of CAs that boto3 and the AWS CLI trust. */
-final class CaBundle {
-    private CaBundle() {}
+final class CaBundleLoader {
+    private CaBundleLoader() {}
 
     /**
      * Returns the trust managers; empty = those of the JVM.
      *
      * @throws RejectedException if the file that a setting of AWS names has no certificates
      */
-    static Optional<TrustManager[]> of(AwsEnvironment environment, Consumer<String> warnings) {
+    static Optional<TrustManager[]> load(AwsEnvironment environment, Consumer<String> warnings) {
         boolean ownStore = environment.property("javax.net.ssl.trustStore").isPresent();
         return environment
                 .variable("AWS_CA_BUNDLE")
-                .or(() -> environment.profileOfBoto3().get("ca_bundle"))
+                .or(() -> environment.boto3Profile().get("ca_bundle"))
                 .or(() -> environment.profile().get("ca_bundle"))
                 .map(bundle -> read(environment, bundle, ownStore))
-                .or(() -> ofRequests(environment, warnings));
+                .or(() -> loadRequestsBundle(environment, warnings));
     }
 
     /** This variable may be meant for other servers than those of AWS. Python's requests also accepts a directory. */
-    private static Optional<TrustManager[]> ofRequests(AwsEnvironment environment, Consumer<String> warnings) {
+    private static Optional<TrustManager[]> loadRequestsBundle(AwsEnvironment environment, Consumer<String> warnings) {
         try {
             return environment.variable("REQUESTS_CA_BUNDLE").map(bundle -> read(environment, bundle, true));
-        } catch (RejectedException unfit) {
-            warnings.accept(unfit.getMessage() + ". Using the JDK's CAs. To choose others, set AWS_CA_BUNDLE");
+        } catch (RejectedException invalid) {
+            warnings.accept(invalid.getMessage() + ". Using the JDK's CAs. To choose others, set AWS_CA_BUNDLE");
             return Optional.empty();
         }
     }
 
-    private static TrustManager[] read(AwsEnvironment environment, Setting bundle, boolean alsoOfJvm) {
+    private static TrustManager[] read(AwsEnvironment environment, AwsSetting bundle, boolean includeJvmCas) {
         try (InputStream pem = Files.newInputStream(environment.path(bundle.value()))) {
             List<Certificate> trusted =
                     new ArrayList<>(CertificateFactory.getInstance("X.509").generateCertificates(pem));
             if (trusted.isEmpty()) {
                 throw new CertificateException("it has no certificate");
             }
-            if (alsoOfJvm) {
-                for (TrustManager ofJvm : managers(null)) {
-                    if (ofJvm instanceof X509TrustManager x509) {
+            if (includeJvmCas) {
+                for (TrustManager jvmManager : managers(null)) {
+                    if (jvmManager instanceof X509TrustManager x509) {
                         trusted.addAll(List.of(x509.getAcceptedIssuers()));
                     }
                 }
@@ -68,8 +68,8 @@ final class CaBundle {
                 store.setCertificateEntry("ca-" + i, trusted.get(i));
             }
             return managers(store);
-        } catch (IOException | GeneralSecurityException unfit) {
-            String why = unfit instanceof NoSuchFileException ? "there is no such file" : unfit.getMessage();
+        } catch (IOException | GeneralSecurityException invalid) {
+            String why = invalid instanceof NoSuchFileException ? "there is no such file" : invalid.getMessage();
             throw new RejectedException(bundle + " is not a file of certificates in PEM: " + why);
         }
     }

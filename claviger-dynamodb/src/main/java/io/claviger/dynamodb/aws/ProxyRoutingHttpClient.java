@@ -1,7 +1,7 @@
 package io.claviger.dynamodb.aws;
 
 import io.claviger.backend.UserCallbacks;
-import io.claviger.dynamodb.aws.Proxies.Proxy;
+import io.claviger.dynamodb.aws.HttpProxyResolver.HttpProxy;
 import io.claviger.dynamodb.sdk.ProxyException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -25,18 +25,18 @@ import software.amazon.awssdk.utils.CompletableFutureUtils;
  * Sends each request with the proxy and the CAs for its address. The SDK's own client has one proxy for all addresses,
  * and the address is known only with the request, since it can depend on the account. Thread-safe.
  */
-public final class RoutedHttpClient implements SdkAsyncHttpClient {
+public final class ProxyRoutingHttpClient implements SdkAsyncHttpClient {
     private final AwsEnvironment environment;
     private final Consumer<String> warnings;
     private final Supplier<NettyNioAsyncHttpClient.Builder> settings;
-    private final Map<String, Route> routeOfOrigin = new ConcurrentHashMap<>();
-    private final Map<Route, SdkAsyncHttpClient> clients = new ConcurrentHashMap<>();
+    private final Map<String, ProxyRoute> routeOfOrigin = new ConcurrentHashMap<>();
+    private final Map<ProxyRoute, SdkAsyncHttpClient> clients = new ConcurrentHashMap<>();
     private boolean closed;
 
-    private record Route(boolean tls, Optional<Proxy> proxy) {}
+    private record ProxyRoute(boolean tls, Optional<HttpProxy> proxy) {}
 
     /** @param settings returns the other settings of the connections */
-    public RoutedHttpClient(
+    public ProxyRoutingHttpClient(
             AwsEnvironment environment, Consumer<String> warnings, Supplier<NettyNioAsyncHttpClient.Builder> settings) {
         this.environment = environment;
         this.warnings = warnings;
@@ -52,30 +52,30 @@ public final class RoutedHttpClient implements SdkAsyncHttpClient {
         open(route(address));
     }
 
-    private Route route(URI address) {
-        return new Route("https".equals(address.getScheme()), new Proxies(environment).of(address));
+    private ProxyRoute route(URI address) {
+        return new ProxyRoute("https".equals(address.getScheme()), new HttpProxyResolver(environment).proxyFor(address));
     }
 
-    private synchronized SdkAsyncHttpClient open(Route route) {
+    private synchronized SdkAsyncHttpClient open(ProxyRoute route) {
         if (closed) {
             throw new IllegalStateException("the HTTP client is closed");
         }
         return clients.computeIfAbsent(route, this::create);
     }
 
-    private SdkAsyncHttpClient create(Route route) {
-        ProxyConfiguration.Builder way =
+    private SdkAsyncHttpClient create(ProxyRoute route) {
+        ProxyConfiguration.Builder proxyConfig =
                 ProxyConfiguration.builder().useSystemPropertyValues(false).useEnvironmentVariableValues(false);
         route.proxy()
-                .ifPresent(proxy -> way.scheme(proxy.scheme())
+                .ifPresent(proxy -> proxyConfig.scheme(proxy.scheme())
                         .host(proxy.host())
                         .port(proxy.port())
                         .username(proxy.user().orElse(null))
                         .password(proxy.password().orElse(null)));
-        NettyNioAsyncHttpClient.Builder builder = settings.get().proxyConfiguration(way.build());
+        NettyNioAsyncHttpClient.Builder builder = settings.get().proxyConfiguration(proxyConfig.build());
         if (route.tls()
                 || route.proxy().filter(proxy -> proxy.scheme().equals("https")).isPresent()) {
-            CaBundle.of(environment, warnings).ifPresent(trusted -> builder.tlsTrustManagersProvider(() -> trusted));
+            CaBundleLoader.load(environment, warnings).ifPresent(trusted -> builder.tlsTrustManagersProvider(() -> trusted));
         }
         return builder.build();
     }
@@ -83,22 +83,22 @@ public final class RoutedHttpClient implements SdkAsyncHttpClient {
     @Override
     public CompletableFuture<Void> execute(AsyncExecuteRequest request) {
         SdkHttpRequest http = request.request();
-        Route route = routeOfOrigin.computeIfAbsent(
+        ProxyRoute route = routeOfOrigin.computeIfAbsent(
                 http.protocol() + "://" + http.host() + ":" + http.port(), origin -> route(URI.create(origin)));
         SdkAsyncHttpClient known = clients.get(route);
         SdkAsyncHttpClient client = known != null ? known : open(route);
         return route.proxy().isEmpty()
                 ? client.execute(request)
-                : through(route.proxy().get(), client, request);
+                : executeViaProxy(route.proxy().get(), client, request);
     }
 
     /** Sends a request whose failures name the proxy. A failure arrives twice: at the handler, and in the future. */
-    private static CompletableFuture<Void> through(
-            Proxy proxy, SdkAsyncHttpClient client, AsyncExecuteRequest request) {
+    private static CompletableFuture<Void> executeViaProxy(
+            HttpProxy proxy, SdkAsyncHttpClient client, AsyncExecuteRequest request) {
         CompletableFuture<Void> sent = client.execute(AsyncExecuteRequest.builder()
                 .request(request.request())
                 .requestContentPublisher(request.requestContentPublisher())
-                .responseHandler(new NamingHandler(proxy, request.responseHandler()))
+                .responseHandler(new ProxyErrorHandler(proxy, request.responseHandler()))
                 .metricCollector(request.metricCollector().orElse(null))
                 .fullDuplex(request.fullDuplex())
                 .httpExecutionAttributes(request.httpExecutionAttributes())
@@ -109,7 +109,7 @@ public final class RoutedHttpClient implements SdkAsyncHttpClient {
         return CompletableFutureUtils.forwardExceptionTo(named, sent);
     }
 
-    private record NamingHandler(Proxy proxy, SdkAsyncHttpResponseHandler handler)
+    private record ProxyErrorHandler(HttpProxy proxy, SdkAsyncHttpResponseHandler handler)
             implements SdkAsyncHttpResponseHandler {
         @Override
         public void onHeaders(SdkHttpResponse headers) {

@@ -17,21 +17,21 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  * Creates the SDK's provider for the token that {@code aws sso login} has stored. Only this class needs the optional
  * modules {@code sso} and {@code ssooidc}.
  */
-final class SingleSignOn {
-    private SingleSignOn() {}
+final class SsoCredentialsFactory {
+    private SsoCredentialsFactory() {}
 
     /** @param opened receives the clients that the caller must close */
     static AwsCredentialsProvider provider(
-            Setting reason, AwsProfile profile, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
+            AwsSetting reason, AwsProfile profile, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
         GetRoleCredentialsRequest request = GetRoleCredentialsRequest.builder()
-                .accountId(profile.need("sso_account_id", reason).value())
-                .roleName(profile.need("sso_role_name", reason).value())
+                .accountId(profile.require("sso_account_id", reason).value())
+                .roleName(profile.require("sso_role_name", reason).value())
                 .build();
         Region region = Region.of(profile.inSection("sso_session", "sso-session", "sso_region")
-                .orElseGet(() -> profile.need("sso_region", reason))
+                .orElseGet(() -> profile.require("sso_region", reason))
                 .value());
         // Without a session, the token is stored under the start URL.
-        Setting session = profile.get("sso_session").orElseGet(() -> profile.need("sso_start_url", reason));
+        AwsSetting session = profile.get("sso_session").orElseGet(() -> profile.require("sso_start_url", reason));
         SdkTokenProvider tokens = tokens(session.value(), region, http, opened);
         SsoClient client = SsoClient.builder()
                 .region(region)

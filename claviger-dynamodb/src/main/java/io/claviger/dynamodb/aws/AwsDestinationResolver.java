@@ -8,46 +8,46 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The account, region and endpoint that the settings choose. Together they decide which table a name means.
+ * Resolves the account, region and endpoint from the settings. Together they decide which table a name means.
  *
  * <p>Two clients with different tables can hold the same lock, so <b>no release may choose differently than the one
  * before</b>. The order is that of the AWS SDK for Java, with {@code AWS_DEFAULT_REGION} before the profile. Any other
  * setting may confirm that choice, or fill a gap. If it chooses differently, it is refused.
  */
-public final class Destination {
+public final class AwsDestinationResolver {
     /** Emulators put other words in place of the region. */
     private static final Pattern ARN = Pattern.compile("arn:[^:]*:dynamodb:([a-z]{2,8}(?:-[a-z]{1,20}){1,3}-\\d+):.*");
 
     private final AwsEnvironment environment;
     private final AwsOptions options;
     private final AwsProfile profile;
-    private final SignIn signIn;
+    private final AwsCredentialSource credentialSource;
 
     /**
      * Reads the settings, and warns about those that boto3 reads in another order.
      *
      * @throws RejectedException if settings contradict each other, or if one cannot be used
      */
-    public Destination(AwsEnvironment environment, AwsOptions options) {
+    public AwsDestinationResolver(AwsEnvironment environment, AwsOptions options) {
         this.environment = environment;
         this.options = options;
         this.profile = environment.profile();
-        this.signIn = SignIn.of(environment, profile);
+        this.credentialSource = AwsCredentialSource.of(environment, profile);
         checkDefaultProfile();
         checkProfileExists();
-        signIn.compareWithBoto3(environment, profile, options.warnings());
+        credentialSource.compareWithBoto3(environment, profile, options.warnings());
         compareRegionWithBoto3();
     }
 
     private void checkDefaultProfile() {
-        AwsProfile theirs = environment.profileOfBoto3();
+        AwsProfile theirs = environment.boto3Profile();
         if (theirs.name().equals(profile.name())) {
             return;
         }
         String difference;
-        if (!signIn.isSameAs(SignIn.of(environment, theirs))) {
+        if (!credentialSource.isSameAs(AwsCredentialSource.of(environment, theirs))) {
             difference = "other credentials";
-        } else if (!region(profile).map(Setting::value).equals(region(theirs).map(Setting::value))) {
+        } else if (!region(profile).map(AwsSetting::value).equals(region(theirs).map(AwsSetting::value))) {
             difference = "another region";
         } else if (!endpointChoice(profile).equals(endpointChoice(theirs))) {
             difference = "another endpoint";
@@ -63,7 +63,7 @@ public final class Destination {
     }
 
     private void checkProfileExists() {
-        Optional<Setting> named = environment.profileSetting().or(() -> environment.variable("AWS_DEFAULT_PROFILE"));
+        Optional<AwsSetting> named = environment.profileSetting().or(() -> environment.variable("AWS_DEFAULT_PROFILE"));
         if (named.isEmpty()
                 || named.get().value().equals("default")
                 || (named.get().value().isEmpty()
@@ -73,14 +73,14 @@ public final class Destination {
         }
         String problem =
                 named.get() + " names a profile that does not exist. Create the profile, or remove the setting";
-        if (signIn.isOfHost()) {
+        if (credentialSource.isHostRole()) {
             throw new RejectedException(problem);
         }
         options.warnings().accept(problem);
     }
 
     private void compareRegionWithBoto3() {
-        Optional<Setting> ours = region().filter(set -> set.name().equals("AWS_REGION"));
+        Optional<AwsSetting> ours = region().filter(set -> set.name().equals("AWS_REGION"));
         if (ours.isEmpty()) {
             return;
         }
@@ -88,7 +88,7 @@ public final class Destination {
         environment
                 .variable("AWS_DEFAULT_REGION")
                 .or(() ->
-                        options.sharedWithBoto3() ? environment.profileOfBoto3().get("region") : Optional.empty())
+                        options.sharedWithBoto3() ? environment.boto3Profile().get("region") : Optional.empty())
                 .filter(theirs -> !theirs.value().equals(ours.get().value()))
                 .ifPresent(
                         theirs -> options.warnings()
@@ -98,13 +98,13 @@ public final class Destination {
     }
 
     /** Returns the configured region, which may be invalid; empty = that of the machine, or else of the table's ARN. */
-    public Optional<Setting> region() {
+    public Optional<AwsSetting> region() {
         return region(profile);
     }
 
-    private Optional<Setting> region(AwsProfile from) {
+    private Optional<AwsSetting> region(AwsProfile from) {
         return options.region()
-                .map(name -> new Setting("the option region", name))
+                .map(name -> new AwsSetting("the option region", name))
                 .or(() -> environment.setting("aws.region", "AWS_REGION"))
                 .or(() -> environment.variable("AWS_DEFAULT_REGION"))
                 .or(() -> from.get("region"));
@@ -117,7 +117,7 @@ public final class Destination {
     }
 
     /** @throws RejectedException if the table is an ARN of another region */
-    public static void checkRegionOfArn(String table, Setting region) {
+    public static void checkRegionOfArn(String table, AwsSetting region) {
         regionOfArn(table).filter(own -> !own.equals(region.value())).ifPresent(own -> {
             throw new RejectedException("the ARN of the table has the region '" + own + "', which differs from "
                     + region + ". Correct the ARN, or choose its region, for example with ?region=" + own);
@@ -125,13 +125,13 @@ public final class Destination {
     }
 
     /** Returns the configured endpoint, which may be invalid; empty = that of the region. The SDK finds the same one. */
-    public Optional<Setting> endpoint() {
+    public Optional<AwsSetting> endpoint() {
         return endpoint(profile);
     }
 
-    private Optional<Setting> endpoint(AwsProfile from) {
+    private Optional<AwsSetting> endpoint(AwsProfile from) {
         if (options.endpoint().isPresent()) {
-            return options.endpoint().map(given -> new Setting("the option endpoint", given.toString()));
+            return options.endpoint().map(given -> new AwsSetting("the option endpoint", given.toString()));
         }
         if (isOn("aws.ignoreConfiguredEndpointUrls", "ignore_configured_endpoint_urls", from)) {
             return Optional.empty();
@@ -148,7 +148,7 @@ public final class Destination {
 
     private List<Object> endpointChoice(AwsProfile from) {
         return List.of(
-                endpoint(from).map(Setting::value),
+                endpoint(from).map(AwsSetting::value),
                 isOn("aws.useFipsEndpoint", "use_fips_endpoint", from),
                 isOn("aws.useDualstackEndpoint", "use_dualstack_endpoint", from));
     }
@@ -165,8 +165,8 @@ public final class Destination {
         return environment;
     }
 
-    SignIn signIn() {
-        return signIn;
+    AwsCredentialSource credentialSource() {
+        return credentialSource;
     }
 
     void warn(String line) {

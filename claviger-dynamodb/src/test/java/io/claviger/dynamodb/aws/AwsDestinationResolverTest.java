@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.regions.Region;
 
 /** The choices that need no server. The suite dynamodb of {@code lab/interop} compares all settings with boto3. */
-class DestinationTest {
+class AwsDestinationResolverTest {
     private static final String KEYS = "aws_access_key_id=%s\naws_secret_access_key=x\n";
 
     @TempDir
@@ -39,9 +39,9 @@ class DestinationTest {
         return new AwsEnvironment(all::get, name -> all.get("-D" + name));
     }
 
-    private Destination destination(String settings, String config) throws IOException {
+    private AwsDestinationResolver destination(String settings, String config) throws IOException {
         Files.writeString(Files.createDirectories(home.resolve(".aws")).resolve("config"), config);
-        return new Destination(
+        return new AwsDestinationResolver(
                 environment(settings),
                 new AwsOptions(Optional.empty(), Optional.empty(), Optional.empty(), false, warnings::add));
     }
@@ -55,7 +55,7 @@ class DestinationTest {
         "AWS_REGION= AWS_DEFAULT_REGION=, d, 0"
     })
     void theOrderOfRegionsStays(String settings, String region, int warned) throws IOException {
-        assertThat(destination(settings, "[default]\nregion=d").region().map(Setting::value))
+        assertThat(destination(settings, "[default]\nregion=d").region().map(AwsSetting::value))
                 .contains(region);
         assertThat(warnings).hasSize(warned);
     }
@@ -67,9 +67,9 @@ class DestinationTest {
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContainingAll("AWS_DEFAULT_PROFILE", "'prod'", "'default'", "AWS_PROFILE");
         assertThat(destination("AWS_DEFAULT_PROFILE=prod AWS_ACCESS_KEY_ID=c", config)
-                        .signIn()
-                        .way())
-                .isEqualTo(SignIn.Way.VARIABLE_KEYS);
+                        .credentialSource()
+                        .kind())
+                .isEqualTo(AwsCredentialSource.CredentialKind.VARIABLE_KEYS);
         assertThat(warnings).isEmpty();
     }
 
@@ -80,8 +80,8 @@ class DestinationTest {
         "source_profile=base|credential_source=EcsContainer, needs either source_profile or credential_source"
     })
     void aRoleThatCannotBeAssumed_isRefusedBeforeAnyRequest(String lines, String message) throws IOException {
-        Destination destination = destination("", "[default]\nrole_arn=r\n" + lines.replace('|', '\n'));
-        assertThatThrownBy(() -> new Credentials(destination, Region.EU_WEST_1, () -> {
+        AwsDestinationResolver destination = destination("", "[default]\nrole_arn=r\n" + lines.replace('|', '\n'));
+        assertThatThrownBy(() -> new AwsCredentialsResolver(destination, Region.EU_WEST_1, () -> {
                     throw new AssertionError("no HTTP client is needed");
                 }))
                 .isInstanceOf(RejectedException.class)
@@ -91,7 +91,7 @@ class DestinationTest {
     @Test
     void theKeysOfBoto2_areNotReplacedByTheRoleOfTheMachine() throws IOException {
         Files.writeString(home.resolve(".boto"), "[Credentials]\n#" + KEYS.formatted("a"));
-        assertThat(destination("", "").signIn().way()).isEqualTo(SignIn.Way.MACHINE);
+        assertThat(destination("", "").credentialSource().kind()).isEqualTo(AwsCredentialSource.CredentialKind.MACHINE);
         Files.writeString(home.resolve(".boto"), "[Credentials]\n" + KEYS.formatted("a"));
         assertThatThrownBy(() -> destination("", ""))
                 .hasMessageContainingAll("BOTO_CONFIG", "the role of this machine");
@@ -99,11 +99,11 @@ class DestinationTest {
 
     @Test
     void onlyARealRegionInAnArnCounts() {
-        assertThat(Destination.regionOfArn("arn:aws-us-gov:dynamodb:us-gov-west-1:1:table/locks"))
+        assertThat(AwsDestinationResolver.regionOfArn("arn:aws-us-gov:dynamodb:us-gov-west-1:1:table/locks"))
                 .contains("us-gov-west-1");
-        assertThat(Destination.regionOfArn("arn:aws:dynamodb:ddblocal:0:table/locks"))
+        assertThat(AwsDestinationResolver.regionOfArn("arn:aws:dynamodb:ddblocal:0:table/locks"))
                 .isEmpty();
-        assertThat(Destination.regionOfArn("locks")).isEmpty();
+        assertThat(AwsDestinationResolver.regionOfArn("locks")).isEmpty();
     }
 
     @ParameterizedTest
@@ -123,8 +123,8 @@ class DestinationTest {
                 "-Dhttps.proxyHost=d -Dhttp.nonProxyHosts=x|table.*; direct"
             })
     void theProxyOfAnHttpsAddress(String settings, String expected) {
-        assertThat(new Proxies(environment(settings))
-                        .of(URI.create("https://table.example.org:443"))
+        assertThat(new HttpProxyResolver(environment(settings))
+                        .proxyFor(URI.create("https://table.example.org:443"))
                         .map(proxy -> proxy.host() + ":" + proxy.port())
                         .orElse("direct"))
                 .isEqualTo(expected);
@@ -134,20 +134,20 @@ class DestinationTest {
     @ValueSource(strings = {"p@ss", "12/ab", "a#b", "a?b", "a://b"})
     void thePasswordOfAProxy_needNotBeEscaped(String password) {
         for (String scheme : List.of("http://", "")) {
-            assertThat(new Proxies(environment("HTTPS_PROXY=" + scheme + "me:" + password + "@a:1/"))
-                            .of(URI.create("https://table.example.org")))
+            assertThat(new HttpProxyResolver(environment("HTTPS_PROXY=" + scheme + "me:" + password + "@a:1/"))
+                            .proxyFor(URI.create("https://table.example.org")))
                     .contains(
-                            new Proxies.Proxy("HTTPS_PROXY", "http", "a", 1, Optional.of("me"), Optional.of(password)));
+                            new HttpProxyResolver.HttpProxy("HTTPS_PROXY", "http", "a", 1, Optional.of("me"), Optional.of(password)));
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"~/", "~/missing"})
     void anUnusableFileOfCas_isRefusedOnlyIfItIsMeantForAws(String path) {
-        assertThat(CaBundle.of(environment("REQUESTS_CA_BUNDLE=" + path), warnings::add))
+        assertThat(CaBundleLoader.load(environment("REQUESTS_CA_BUNDLE=" + path), warnings::add))
                 .isEmpty();
         assertThat(warnings).singleElement().asString().contains("REQUESTS_CA_BUNDLE", "the JDK's CAs");
-        assertThatThrownBy(() -> CaBundle.of(environment("AWS_CA_BUNDLE=" + path), warnings::add))
+        assertThatThrownBy(() -> CaBundleLoader.load(environment("AWS_CA_BUNDLE=" + path), warnings::add))
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("AWS_CA_BUNDLE");
     }
@@ -155,9 +155,9 @@ class DestinationTest {
     @Test
     void noMessageHasThePasswordOfAProxy() {
         URI table = URI.create("https://table.example.org");
-        assertThat(new Proxies(environment("HTTPS_PROXY=http://me:secret@a:1")).of(table))
+        assertThat(new HttpProxyResolver(environment("HTTPS_PROXY=http://me:secret@a:1")).proxyFor(table))
                 .hasValueSatisfying(proxy -> assertThat(proxy).hasToString("the proxy a:1 of HTTPS_PROXY"));
-        assertThatThrownBy(() -> new Proxies(environment("HTTPS_PROXY=socks5://me:secret@a:1")).of(table))
+        assertThatThrownBy(() -> new HttpProxyResolver(environment("HTTPS_PROXY=socks5://me:secret@a:1")).proxyFor(table))
                 .hasMessageContaining("HTTPS_PROXY")
                 .hasMessageNotContaining("secret");
     }

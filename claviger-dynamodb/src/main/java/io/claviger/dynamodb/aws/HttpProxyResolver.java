@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * Chooses the proxy for an address. System properties come before variables. An {@code https://} address without a
  * proxy of its own uses that for {@code http://}, as in the AWS SDK for Java.
  */
-record Proxies(AwsEnvironment environment) {
+record HttpProxyResolver(AwsEnvironment environment) {
     private static final int HTTP_PORT = 80;
     private static final int HTTPS_PORT = 443;
     private static final int MAX_PORT = 65_535;
@@ -33,7 +33,7 @@ record Proxies(AwsEnvironment environment) {
      *
      * @param scheme the protocol between the client and the proxy
      */
-    record Proxy(
+    record HttpProxy(
             String setting, String scheme, String host, int port, Optional<String> user, Optional<String> password) {
         @Override
         public String toString() {
@@ -46,12 +46,12 @@ record Proxies(AwsEnvironment environment) {
      *
      * @throws RejectedException if the setting that counts is malformed
      */
-    Optional<Proxy> of(URI address) {
+    Optional<HttpProxy> proxyFor(URI address) {
         if (isExempt(address)) {
             return Optional.empty();
         }
         if (!"https".equals(address.getScheme())) {
-            return ofProperties("http").or(() -> variable("http_proxy").map(Proxies::parse));
+            return ofProperties("http").or(() -> variable("http_proxy").map(HttpProxyResolver::parse));
         }
         return ofProperties("https")
                 .or(() -> ofProperties("http"))
@@ -59,46 +59,46 @@ record Proxies(AwsEnvironment environment) {
                         // Neither the SDK nor boto3 would use any other value here.
                         .or(() ->
                                 variable("http_proxy").filter(set -> set.value().startsWith("http://")))
-                        .map(Proxies::parse));
+                        .map(HttpProxyResolver::parse));
     }
 
     /** The name in lower case counts first, even with an empty value. */
-    private Optional<Setting> variable(String name) {
+    private Optional<AwsSetting> variable(String name) {
         return environment
                 .rawVariable(name)
                 .or(() -> environment.rawVariable(name.toUpperCase(Locale.ROOT)))
                 .filter(set -> !set.value().isEmpty());
     }
 
-    private Optional<Proxy> ofProperties(String scheme) {
+    private Optional<HttpProxy> ofProperties(String scheme) {
         return environment
                 .property(scheme + ".proxyHost")
-                .map(host -> new Proxy(
+                .map(host -> new HttpProxy(
                         host.name(),
                         "http",
                         host.value(),
                         environment
                                 .property(scheme + ".proxyPort")
-                                .map(Proxies::port)
-                                .orElse(usualPort(scheme)),
-                        environment.property(scheme + ".proxyUser").map(Setting::value),
-                        environment.property(scheme + ".proxyPassword").map(Setting::value)));
+                                .map(HttpProxyResolver::port)
+                                .orElse(defaultPort(scheme)),
+                        environment.property(scheme + ".proxyUser").map(AwsSetting::value),
+                        environment.property(scheme + ".proxyPassword").map(AwsSetting::value)));
     }
 
-    private static int port(Setting port) {
+    private static int port(AwsSetting port) {
         if (!port.value().matches("\\d{1,5}") || Integer.parseInt(port.value()) > MAX_PORT) {
             throw new RejectedException(port + " is not a port");
         }
         return Integer.parseInt(port.value());
     }
 
-    private static int usualPort(String scheme) {
+    private static int defaultPort(String scheme) {
         return scheme.equals("https") ? HTTPS_PORT : HTTP_PORT;
     }
 
     /** Unlike URI, URL accepts underscores in host names. */
     @SuppressWarnings("deprecation")
-    private static Proxy parse(Setting variable) {
+    private static HttpProxy parse(AwsSetting variable) {
         Matcher parts = ADDRESS.matcher(variable.value());
         try {
             URL url = new URL(
@@ -108,7 +108,7 @@ record Proxies(AwsEnvironment environment) {
             if (url.getProtocol().matches("https?") && !url.getHost().isEmpty() && url.getPort() <= MAX_PORT) {
                 Optional<String[]> login =
                         Optional.ofNullable(parts.group("login")).map(both -> both.split(":", 2));
-                return new Proxy(
+                return new HttpProxy(
                         variable.name(),
                         url.getProtocol(),
                         url.getHost(),
@@ -137,15 +137,15 @@ record Proxies(AwsEnvironment environment) {
                                 matches(host, entry) || host.endsWith("." + entry) || host.equals("[" + entry + "]"));
     }
 
-    private static Stream<String> entries(Optional<Setting> list) {
+    private static Stream<String> entries(Optional<AwsSetting> list) {
         return list.stream()
                 .flatMap(set -> Arrays.stream(set.value().split("[,|]", -1)))
                 .map(entry -> entry.strip().toLowerCase(Locale.ROOT))
                 .filter(entry -> !entry.isEmpty());
     }
 
-    private static boolean matches(String host, String withStars) {
+    private static boolean matches(String host, String glob) {
         return host.matches(
-                Arrays.stream(withStars.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")));
+                Arrays.stream(glob.split("\\*", -1)).map(Pattern::quote).collect(Collectors.joining(".*")));
     }
 }

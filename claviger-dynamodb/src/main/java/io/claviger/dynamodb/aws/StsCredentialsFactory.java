@@ -24,8 +24,8 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  *
  * @param opened receives the clients that the caller must close
  */
-record StsRoles(Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
-    AwsCredentialsProvider webIdentity(String role, Setting tokenFile, Optional<Setting> sessionName) {
+record StsCredentialsFactory(Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> opened) {
+    AwsCredentialsProvider webIdentity(String role, AwsSetting tokenFile, Optional<AwsSetting> sessionName) {
         AssumeRoleWithWebIdentityRequest request = AssumeRoleWithWebIdentityRequest.builder()
                 .roleArn(role)
                 .roleSessionName(sessionName(sessionName))
@@ -39,7 +39,7 @@ record StsRoles(Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> op
     }
 
     /** The file is replaced before its token expires, so each request reads it. */
-    private static String token(Setting file) {
+    private static String token(AwsSetting file) {
         try {
             return Files.readString(Path.of(file.value()));
         } catch (IOException unreadable) {
@@ -52,9 +52,9 @@ record StsRoles(Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> op
         AssumeRoleRequest request = AssumeRoleRequest.builder()
                 .roleArn(role)
                 .roleSessionName(sessionName(profile.get("role_session_name")))
-                .externalId(profile.get("external_id").map(Setting::value).orElse(null))
+                .externalId(profile.get("external_id").map(AwsSetting::value).orElse(null))
                 .durationSeconds(
-                        profile.get("duration_seconds").map(StsRoles::seconds).orElse(null))
+                        profile.get("duration_seconds").map(StsCredentialsFactory::seconds).orElse(null))
                 .build();
         return StsAssumeRoleCredentialsProvider.builder()
                 .stsClient(client(caller))
@@ -63,7 +63,7 @@ record StsRoles(Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> op
                 .build();
     }
 
-    private static Integer seconds(Setting duration) {
+    private static Integer seconds(AwsSetting duration) {
         try {
             return Integer.valueOf(duration.value());
         } catch (NumberFormatException bad) {
@@ -71,9 +71,9 @@ record StsRoles(Region region, SdkHttpClient http, Consumer<SdkAutoCloseable> op
         }
     }
 
-    /** The default is the SDK's own, which the trust policy of a role may ask for. */
-    private static String sessionName(Optional<Setting> configured) {
-        return configured.map(Setting::value).orElseGet(() -> "aws-sdk-java-" + System.currentTimeMillis());
+    /** The default is the SDK's own, which the trust policy of a role may require. */
+    private static String sessionName(Optional<AwsSetting> configured) {
+        return configured.map(AwsSetting::value).orElseGet(() -> "aws-sdk-java-" + System.currentTimeMillis());
     }
 
     private StsClient client(AwsCredentialsProvider caller) {

@@ -24,18 +24,19 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * The SDK's provider of credentials for a {@link SignIn}, with the clients that it needs. The SDK's default chain would
- * skip a way that fails. Its calls to STS and single sign-on would know neither the proxy, the CAs nor the table's region.
+ * Builds the SDK's provider of credentials for an {@link AwsCredentialSource}, with the clients that it needs. The
+ * SDK's default chain would skip a source that fails. Its calls to STS and single sign-on would know neither the proxy,
+ * the CAs nor the table's region.
  */
-public final class Credentials implements AutoCloseable {
-    private static final String EXPORT =
+public final class AwsCredentialsResolver implements AutoCloseable {
+    private static final String EXPORT_ADVICE =
             "Use a second profile with credential_process = aws configure export-credentials --profile ";
 
-    private final Destination destination;
+    private final AwsDestinationResolver destination;
     private final AwsEnvironment environment;
     private final Region region;
     private final Supplier<SdkHttpClient> http;
-    private final Deque<SdkAutoCloseable> parts = new ArrayDeque<>();
+    private final Deque<SdkAutoCloseable> resources = new ArrayDeque<>();
     private final AwsCredentialsProvider provider;
 
     /**
@@ -43,22 +44,22 @@ public final class Credentials implements AutoCloseable {
      *
      * @param region the region of the table
      * @param http creates a client for the calls that fetch credentials
-     * @throws RejectedException if the way to sign in is incomplete or not supported
+     * @throws RejectedException if the credential source is incomplete or not supported
      */
-    public Credentials(Destination destination, Region region, Supplier<SdkHttpClient> http) {
+    public AwsCredentialsResolver(AwsDestinationResolver destination, Region region, Supplier<SdkHttpClient> http) {
         this.destination = destination;
         this.environment = destination.environment();
         this.region = region;
         this.http = http;
         try {
-            this.provider = of(destination.signIn(), environment.profile(), new HashSet<>());
+            this.provider = providerFor(destination.credentialSource(), environment.profile(), new HashSet<>());
         } catch (RuntimeException refused) {
             close();
             throw refused instanceof RejectedException ? refused : new RejectedException(explain(refused));
         }
     }
 
-    /** Returns the provider. It fails only with a {@link SignInException}. */
+    /** Returns the provider. It fails only with an {@link AwsCredentialsException}. */
     public AwsCredentialsProvider provider() {
         return () -> {
             try {
@@ -74,20 +75,20 @@ public final class Credentials implements AutoCloseable {
         if (failure instanceof SignInException explained) {
             return explained.line();
         }
-        SignIn signIn = destination.signIn();
-        return switch (signIn.way()) {
+        AwsCredentialSource credentialSource = destination.credentialSource();
+        return switch (credentialSource.kind()) {
             case MACHINE -> NoCredentials.NONE;
             case SINGLE_SIGN_ON ->
-                NoCredentials.from(signIn.toString(), failure) + ". If the session has ended, run: aws sso login";
-            default -> NoCredentials.from(signIn.toString(), failure);
+                NoCredentials.from(credentialSource.toString(), failure) + ". If the session has ended, run: aws sso login";
+            default -> NoCredentials.from(credentialSource.toString(), failure);
         };
     }
 
     /** @param roles the profiles whose roles need these credentials */
-    private AwsCredentialsProvider of(SignIn signIn, AwsProfile profile, Set<String> roles) {
-        Setting setting = signIn.setting();
-        return kept(
-                switch (signIn.way()) {
+    private AwsCredentialsProvider providerFor(AwsCredentialSource credentialSource, AwsProfile profile, Set<String> roles) {
+        AwsSetting setting = credentialSource.setting();
+        return closeLater(
+                switch (credentialSource.kind()) {
                     case PROPERTY_KEYS -> SystemPropertyCredentialsProvider.create();
                     case VARIABLE_KEYS -> {
                         checkToken(
@@ -98,18 +99,18 @@ public final class Credentials implements AutoCloseable {
                         roles(setting, Optional.empty())
                                 .webIdentity(
                                         setting.value(),
-                                        SignIn.tokenFile(environment).orElseThrow(),
+                                        AwsCredentialSource.tokenFile(environment).orElseThrow(),
                                         environment.setting("aws.roleSessionName", "AWS_ROLE_SESSION_NAME"));
                     case PROFILE_WEB_IDENTITY ->
                         roles(setting, Optional.empty())
                                 .webIdentity(
                                         setting.value(),
-                                        profile.need("web_identity_token_file", setting),
+                                        profile.require("web_identity_token_file", setting),
                                         profile.get("role_session_name"));
                     case SINGLE_SIGN_ON -> singleSignOn(setting, profile);
                     case ROLE -> role(setting, profile, roles);
                     case LOGIN -> {
-                        needModule("signin", "SigninClient", setting, ". " + EXPORT + profile.name());
+                        requireModule("signin", "SigninClient", setting, ". " + EXPORT_ADVICE + profile.name());
                         yield ofProfile(profile);
                     }
                     case PROCESS -> ofProfile(profile);
@@ -119,20 +120,20 @@ public final class Credentials implements AutoCloseable {
                     }
                     case CONTAINER -> container();
                     case MACHINE -> machine(profile);
-                    case OLD_FILE -> throw new IllegalStateException("only boto3 reads " + setting.name());
+                    case LEGACY_FILE -> throw new IllegalStateException("only boto3 reads " + setting.name());
                 });
     }
 
-    private AwsCredentialsProvider kept(AwsCredentialsProvider created) {
+    private AwsCredentialsProvider closeLater(AwsCredentialsProvider created) {
         if (created instanceof SdkAutoCloseable closeable) {
-            parts.push(closeable);
+            resources.push(closeable);
         }
         return created;
     }
 
     private SdkHttpClient newHttpClient() {
         SdkHttpClient client = http.get();
-        parts.push(client);
+        resources.push(client);
         return client;
     }
 
@@ -140,9 +141,9 @@ public final class Credentials implements AutoCloseable {
         return ProfileCredentialsProvider.create(profile.name());
     }
 
-    private static AwsCredentialsProvider keysBesideRole(Setting key, AwsProfile profile) {
-        String secret = profile.need("aws_secret_access_key", key).value();
-        Optional<Setting> token = profile.get("aws_session_token");
+    private static AwsCredentialsProvider keysBesideRole(AwsSetting key, AwsProfile profile) {
+        String secret = profile.require("aws_secret_access_key", key).value();
+        Optional<AwsSetting> token = profile.get("aws_session_token");
         return StaticCredentialsProvider.create(
                 token.isPresent()
                         ? AwsSessionCredentials.create(
@@ -157,7 +158,7 @@ public final class Credentials implements AutoCloseable {
     }
 
     private AwsCredentialsProvider machine(AwsProfile profile) {
-        Optional<Setting> mode = environment
+        Optional<AwsSetting> mode = environment
                 .setting("aws.ec2MetadataServiceEndpointMode", "AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE")
                 .or(() -> profile.get("ec2_metadata_service_endpoint_mode"));
         environment
@@ -172,7 +173,7 @@ public final class Credentials implements AutoCloseable {
     }
 
     /** Checks the old name of the session token, which boto3 prefers. */
-    private void checkToken(Optional<Setting> old, Optional<Setting> token) {
+    private void checkToken(Optional<AwsSetting> old, Optional<AwsSetting> token) {
         if (old.isPresent() && token.isEmpty()) {
             throw new RejectedException(old.get().name()
                     + " is not supported. Use the name AWS_SESSION_TOKEN, or aws_session_token in a profile");
@@ -183,67 +184,67 @@ public final class Credentials implements AutoCloseable {
         }
     }
 
-    private AwsCredentialsProvider role(Setting role, AwsProfile profile, Set<String> roles) {
+    private AwsCredentialsProvider role(AwsSetting role, AwsProfile profile, Set<String> roles) {
         profile.get("mfa_serial").ifPresent(serial -> {
             throw new RejectedException(serial.name() + " is not supported, because Claviger cannot ask for a code. "
-                    + EXPORT + profile.name());
+                    + EXPORT_ADVICE + profile.name());
         });
         if (!roles.add(profile.name())) {
             throw new RejectedException("source_profile leads in a circle back to " + profile);
         }
-        Optional<Setting> source = profile.get("source_profile");
-        Optional<Setting> kind = profile.get("credential_source");
+        Optional<AwsSetting> source = profile.get("source_profile");
+        Optional<AwsSetting> kind = profile.get("credential_source");
         if (source.isPresent() == kind.isPresent()) {
             throw new RejectedException(role.name() + " needs either source_profile or credential_source");
         }
         AwsCredentialsProvider caller =
-                source.isPresent() ? ofSource(source.get(), profile, roles) : ofKind(kind.orElseThrow(), profile);
+                source.isPresent() ? fromSourceProfile(source.get(), profile, roles) : fromCredentialSource(kind.orElseThrow(), profile);
         return roles(role, profile.get("region")).assume(role.value(), profile, caller);
     }
 
-    private AwsCredentialsProvider ofSource(Setting named, AwsProfile profile, Set<String> roles) {
+    private AwsCredentialsProvider fromSourceProfile(AwsSetting named, AwsProfile profile, Set<String> roles) {
         AwsProfile source = environment.profile(named.value());
-        Optional<SignIn> way = source.name().equals(profile.name()) ? SignIn.keys(source) : SignIn.ofProfile(source);
-        return of(
-                way.orElseThrow(() -> new RejectedException(named + " names no profile with credentials")),
+        Optional<AwsCredentialSource> profileSource = source.name().equals(profile.name()) ? AwsCredentialSource.keys(source) : AwsCredentialSource.ofProfile(source);
+        return providerFor(
+                profileSource.orElseThrow(() -> new RejectedException(named + " names no profile with credentials")),
                 source,
                 roles);
     }
 
-    private AwsCredentialsProvider ofKind(Setting kind, AwsProfile profile) {
-        // Keys in the environment come before any profile, so Environment has none here.
+    private AwsCredentialsProvider fromCredentialSource(AwsSetting kind, AwsProfile profile) {
+        // Keys in the environment come before any profile, so the credential source "Environment" has no keys here.
         if (kind.value().equalsIgnoreCase("EcsContainer")) {
-            return kept(container());
+            return closeLater(container());
         } else if (kind.value().equalsIgnoreCase("Ec2InstanceMetadata")) {
-            return kept(machine(profile));
+            return closeLater(machine(profile));
         }
         throw new RejectedException(
                 kind + " gives no credentials. Use EcsContainer, Ec2InstanceMetadata or source_profile");
     }
 
-    private StsRoles roles(Setting reason, Optional<Setting> regionOfRole) {
-        needModule("sts", "StsClient", reason, "");
-        RequiredModule.check("a role of AWS", Credentials.class, RequiredModule.XML);
-        Region ofSts = regionOfRole
+    private StsCredentialsFactory roles(AwsSetting reason, Optional<AwsSetting> regionOfRole) {
+        requireModule("sts", "StsClient", reason, "");
+        RequiredModule.check("a role of AWS", AwsCredentialsResolver.class, RequiredModule.XML);
+        Region stsRegion = regionOfRole
                 .or(() -> environment.setting("aws.region", "AWS_REGION"))
                 .or(() -> environment.profile().get("region"))
                 .map(set -> Region.of(set.value()))
                 .orElse(region);
-        return new StsRoles(ofSts, newHttpClient(), parts::push);
+        return new StsCredentialsFactory(stsRegion, newHttpClient(), resources::push);
     }
 
-    private AwsCredentialsProvider singleSignOn(Setting reason, AwsProfile profile) {
-        needModule("sso", "SsoClient", reason, "");
-        needModule("ssooidc", "SsoOidcClient", reason, "");
-        return SingleSignOn.provider(reason, profile, newHttpClient(), parts::push);
+    private AwsCredentialsProvider singleSignOn(AwsSetting reason, AwsProfile profile) {
+        requireModule("sso", "SsoClient", reason, "");
+        requireModule("ssooidc", "SsoOidcClient", reason, "");
+        return SsoCredentialsFactory.provider(reason, profile, newHttpClient(), resources::push);
     }
 
-    private static void needModule(String module, String client, Setting reason, String remedy) {
+    private static void requireModule(String module, String client, AwsSetting reason, String remedy) {
         try {
             Class.forName(
                     "software.amazon.awssdk.services." + module + "." + client,
                     false,
-                    Credentials.class.getClassLoader());
+                    AwsCredentialsResolver.class.getClassLoader());
         } catch (ClassNotFoundException missing) {
             throw new RejectedException(
                     "no AWS credentials: " + reason.name() + " needs the module software.amazon.awssdk:" + module
@@ -253,6 +254,6 @@ public final class Credentials implements AutoCloseable {
 
     @Override
     public void close() {
-        parts.forEach(SdkAutoCloseable::close);
+        resources.forEach(SdkAutoCloseable::close);
     }
 }
